@@ -85,8 +85,8 @@ fi
 mkdir "$new/lib"
 cp -R "$here/provd" "$here/static" "$new/lib"
 cp "$here/systemd/provd.service" "$here/deploy/debian/packages" "$new/lib/provd/setup"
-mkdir "$new/lib/provd/manual/files"
-(cd "$here" && xargs cp -R --parents -t "$new/lib/provd/manual/files" <deploy/debian/manual)
+mkdir "$new/lib/provd/admin/manual/files"
+(cd "$here" && xargs cp -R --parents -t "$new/lib/provd/admin/manual/files" <deploy/debian/manual)
 find "$new/lib" -name __pycache__ -type d -prune -exec rm -rf {} +
 chmod -R u=rwX,go=rX "$new/lib"
 # Compile now, because the service cannot write to /opt.

@@ -16,29 +16,31 @@ from socket import socket
 import trio
 from attrs import evolve, frozen
 
-from provd.cluster.credentials.files import credentials_dir
+from provd.admin.self_backup import swap
+from provd.admin.settings.layers import with_stored
+from provd.baremetal.images.tool_access import ServedFiles
+from provd.baremetal.pxe import boot_servers
+from provd.cluster.guests import temporary_options
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.duties import Duty
+from provd.domain.background_jobs import Duty
 from provd.domain.errors import InUse, Refused
-from provd.health import own_work
-from provd.health.watch import WATCH
-from provd.images.tool_access import ServedFiles
-from provd.netboot import boot_servers
-from provd.notifications import certificates, pending_updates
-from provd.operations import inventory_outbox, temporary_options
-from provd.operations.hardware_history import MemberHardware
-from provd.operations.late_downloads import LateDownloads
-from provd.profile.restore import spool
-from provd.profile.saved.upkeep import Upkeep, confirmed_time
-from provd.recovery import swap
-from provd.settings.layers import with_stored
+from provd.host_os.config_backup import spool
+from provd.host_os.config_backup.cleanup import Upkeep, confirmed_time
+from provd.monitoring.health import self_checks
+from provd.monitoring.health.watch import WATCH
+from provd.monitoring.notifications import certificates, pending_updates
+from provd.provisioning.hosts import inventory_outbox
+from provd.provisioning.hosts.hardware_history import MemberHardware
+from provd.provisioning.rebuild.late_downloads import LateDownloads
+from provd.proxmox.credentials.files import credentials_dir
 from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
-from provd.store.cluster import rejoins, snapshots
+from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.scheduler import run_duties
+from provd.store.cluster import rejoins
 from provd.store.database import Db, now
-from provd.store.duties.roster import Assignment
-from provd.store.duties.running import run_duties
+from provd.store.host_os import config_backup
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
 from provd.store.run_marker import Doubt, RunMarker, runtime_dir
@@ -46,13 +48,13 @@ from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
 from provd.system.runtime import REAL, Runtime
 from provd.web import extension
+from provd.web.admin.running import what_runs
+from provd.web.admin.status import watch_health
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.health import findings_of
 from provd.web.http import first_access, image_server, server
 from provd.web.http.tls import https_context, own_certificate
-from provd.web.service.running import what_runs
-from provd.web.service.status import watch_health
+from provd.web.monitoring.health import findings_of
 from provd.wiring import open_parts
 
 log = logging.getLogger("provd")
@@ -120,7 +122,7 @@ async def run_parts(
     changed = None
     spool.DIRECTORY.set(config.paths.state_dir)
     if config.pxe.enabled:  # The first DHCP reply must not block the event loop.
-        await trio.to_thread.run_sync(import_module, "provd.netboot.dhcp.scapy_layers")
+        await trio.to_thread.run_sync(import_module, "provd.baremetal.pxe.dhcp.scapy_layers")
     tls = https_context(config) if config.https.enabled else None
     if tls is not None:
         fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
@@ -193,7 +195,7 @@ def add_duties(parts: Parts, https_end: datetime | None) -> None:
     """Those that no part has added itself."""
     fleet, old_system, connection = parts.fleet, parts.old_system, parts.cluster_connection
     check_certificates = partial(certificates.check, fleet, parts.cluster_monitor, https_end)
-    own_work.add_duties(fleet)
+    self_checks.add_duties(fleet)
     for one in (
         Assignment(WATCH),
         Assignment(pending_updates.ANNOUNCING),
@@ -315,7 +317,7 @@ async def prune(parts: Parts) -> None:
         activity.prune(db, now())
         if confirmed is not None:
             rejoins.forget_expired(db, confirmed)
-        snapshots.prune(db)
+        config_backup.prune(db)
 
     confirmed = await confirmed_time(parts.cluster_connection.clock_doubt)
     await until_available("the hourly clean-up", partial(parts.store.write, partial(forget, confirmed)))

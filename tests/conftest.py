@@ -12,7 +12,7 @@ from hypothesis import settings
 
 import known_warnings
 import tiers
-from provd.images import mirror
+from provd.baremetal.images import mirror
 from provd.store import database
 from provd.store.database import Db, Store, open_store
 
@@ -69,7 +69,7 @@ WORKERS = {
     "firmware": 0,
     "nodes": 0,
     "service": 1,
-    "live_system": 1,
+    "baremetal/live_system": 1,
     "endtoend/cluster/test_gate.py": 1,
     "endtoend/cluster/test_renewal.py": 1,
     "browser": 2,

@@ -5,10 +5,10 @@ from typing import Any
 
 from attrs import evolve
 
-from provd.cluster.access import ClusterAccess
-from provd.cluster.credentials.files import ClusterCredentials
 from provd.config.provisioning import Config, ProxmoxSection, PxeSection, load_config
 from provd.config.server_types import ServerTypes
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.credentials.files import ClusterCredentials
 from provd.store.database import Store
 from provd.system.keys import Seal
 

@@ -1,6 +1,6 @@
 """A valid installation plan for tests, which change single fields with `evolve`."""
 
-from provd.domain.installation.install_plan import InstallPlan
+from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.secrets import Secret
 
 HASH = "$y$j9T$U5J89FSHMFqLqsbwt.dqw0$wVLZ5IBZalitd2qvYwn5YdZvWXXYJVdpYiC3OW6Uvd."

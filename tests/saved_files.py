@@ -4,14 +4,14 @@ from functools import partial
 
 import trio
 
-from provd.domain.cluster.snapshot import NodeFacts
-from provd.profile.restore.archive import Entry, in_order
-from provd.profile.restore.settings import Settings
-from provd.profile.saved import trees
-from provd.store import archives, operations
-from provd.store.cluster import snapshots
-from provd.store.content import Writer
+from provd.domain.cluster.config_backup import NodeFacts
+from provd.host_os.config_backup import trees
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, in_order
+from provd.store import operations
 from provd.store.database import now
+from provd.store.host_os import archives, config_backup
+from provd.store.host_os.content import Writer
 
 ODD_NAMES = [
     "a\nb",
@@ -29,7 +29,7 @@ ODD_NAMES = [
 
 async def add_snapshot(parts, host, files):
     def add(db):
-        snapshots.set_tree(db, snapshots.add(db, host.id, None, NodeFacts(), now()), tree)
+        config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
     async with parts.old_system.snapshots.saving(Settings(files)) as tree:
         await parts.store.write(add)

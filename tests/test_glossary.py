@@ -10,7 +10,7 @@ import pytest
 from provd.cli.commands import provd
 from provd.domain.checks import blocked
 from provd.domain.text.labels import CHECKS
-from provd.preflight.preflight import PreflightReport
+from provd.provisioning.preflight.run import PreflightReport
 from provd.store.database import now
 from provd.web.app import create_app
 from provd.web.http.openapi import document

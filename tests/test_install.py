@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from provd.manual.pages import attachments, pages
+from provd.admin.manual.pages import attachments, pages
 
 CHECKOUT = Path(__file__).parent.parent
 EXAMPLE = CHECKOUT / "deploy/examples/provisioning.yaml"
@@ -51,7 +51,7 @@ def test_everything_is_where_the_unit_looks(root: Path) -> None:
 
 
 def test_the_installed_copy_has_the_whole_manual(root: Path) -> None:
-    files = root / "opt/provd/current/lib/provd/manual/files"
+    files = root / "opt/provd/current/lib/provd/admin/manual/files"
     wanted = [*(page.path for page in pages().values()), *attachments()]
     assert [path for path in wanted if not (files / path).is_file()] == []
 

@@ -14,7 +14,7 @@ import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from provd.live_system.system import BUSYBOX, TOOLS
+from provd.baremetal.live_system.system import BUSYBOX, TOOLS
 
 CHECKOUT = Path(__file__).parents[1]
 LIST = CHECKOUT / "deploy/debian/packages"
@@ -56,7 +56,7 @@ def test_all_imported_packages_are_declared():
 def test_the_wheel_has_the_same_manual_as_the_other_installations():
     build = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["tool"]["hatch"]["build"]
     listed = (CHECKOUT / "deploy/debian/manual").read_text().split()
-    wanted = {path: f"provd/manual/files/{path}" for path in listed}
+    wanted = {path: f"provd/admin/manual/files/{path}" for path in listed}
     assert wanted.items() <= build["targets"]["wheel"]["force-include"].items()
 
 

@@ -5,11 +5,12 @@ from pathlib import Path
 
 import pytest
 
-FOLDERS = ("browser", "cases", "compat", "endtoend", "firmware", "live_system", "nodes", "service", "year")
+FOLDERS = ("browser", "cases", "compat", "endtoend", "firmware", "nodes", "service", "year")
 FILES = (
+    "baremetal/live_system/",
     "cluster/join/test_join.py",
     "cluster/leave/test_leave.py",
-    "cluster/test_changes.py",
+    "proxmox/test_admin.py",
     "homelabs/test_lives.py",
     "homelabs/test_seeds.py",
     "invariants/test_rules.py",
@@ -17,11 +18,11 @@ FILES = (
     "lab/test_homelab.py",
     "lab/test_machine.py",
     "lab/test_members.py",
-    "profile/restore/test_actions.py",
-    "profile/restore/test_inventory.py",
-    "profile/restore/test_property.py",
+    "host_os/restore/test_actions.py",
+    "host_os/restore/test_inventory.py",
+    "host_os/restore/test_property.py",
     "test_install.py",
-    "updates/boot/test_trial.py",
+    "host_os/next_boot/test_trial.py",
     "web/test_fuzz.py",
     "web/test_openapi.py",
 )
@@ -33,7 +34,7 @@ ONE_REBUILD = "tests/endtoend/rebuild/test_rebuild.py::test_a_machine_becomes_a_
 SOAK = {
     "soak_browser": ("browser/",),
     "soak_debian": ("nodes/", "service/"),
-    "soak_firmware": ("firmware/", "live_system/test_guest.py"),
+    "soak_firmware": ("firmware/", "baremetal/live_system/test_guest.py"),
     "soak_fuzz": ("web/test_fuzz.py",),
     "soak_year": ("year/",),
 }
@@ -80,4 +81,6 @@ def _is_full(item):
     """A test that can be skipped needs root or something of the system, even if this machine has it."""
     path = item.path.relative_to(Path(__file__).parent)
     can_skip = item.get_closest_marker("skipif") is not None or not FIXTURES.isdisjoint(item.fixturenames)
-    return can_skip or str(path) in FILES or (path.parts[0] in FOLDERS and item.nodeid != ONE_REBUILD)
+    return (
+        can_skip or str(path).startswith(FILES) or (path.parts[0] in FOLDERS and item.nodeid != ONE_REBUILD)
+    )

@@ -88,7 +88,7 @@ class Client:
             # Without systemd, `provd serve` has its socket in the state directory.
             by_hand = socket_path(Path(os.environ.get("STATE_DIRECTORY") or DEFAULT_STATE), {})
             return by_hand if os.access(by_hand, os.F_OK) and not os.access(SERVICE, os.F_OK) else SERVICE
-        from provd.settings.layers import load_file
+        from provd.admin.settings.layers import load_file
 
         return socket_path(load_file(self.config_file, os.environ).paths.state_dir, os.environ)
 

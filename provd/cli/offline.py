@@ -18,36 +18,36 @@ from typing import IO, Any, cast
 import attrs
 import trio
 
-from provd.cli.onboarding.credential_files import check_credential_files
-from provd.cluster.credentials.files import credentials_dir
+from provd.admin.doctor.checks import LISTENING, examine
+from provd.admin.doctor.doctor import router_snippets
+from provd.admin.doctor.storage import check_credentials
+from provd.admin.settings import review
+from provd.admin.settings.keys import ROOT_HASH, why_not_stored
+from provd.admin.settings.layers import load_file, load_settings
+from provd.admin.settings.sealing import MASK
+from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.library import ImageLibrary
+from provd.cli.admin.credential_files import check_credential_files
 from provd.config.provisioning import Config, describe
 from provd.daemon import sole_daemon
-from provd.doctor.checks import LISTENING, examine
-from provd.doctor.doctor import router_snippets
-from provd.doctor.storage import check_credentials
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import Check, Result, checks_view, healthy
 from provd.domain.errors import ConfigError, NotFound, Refused, StoreError
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
-from provd.images.import_progress import Progress
-from provd.images.library import ImageLibrary
-from provd.settings import review
-from provd.settings.keys import ROOT_HASH, why_not_stored
-from provd.settings.layers import load_file, load_settings
-from provd.settings.sealing import MASK
-from provd.store import settings
-from provd.store.auth import User
+from provd.proxmox.credentials.files import credentials_dir
+from provd.store.admin import settings
+from provd.store.admin.auth import User
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
 from provd.store.host_changes import Change, Fleet
 from provd.store.restore import KEPT, restore
+from provd.web.admin.running import read_files
+from provd.web.baremetal.images import image_view
+from provd.web.fault_report.offline import write_offline
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
-from provd.web.images import image_view
-from provd.web.report.offline import write_offline
-from provd.web.service.running import read_files
 from provd.wiring import database_path
 
 LARGEST_BACKUP = 16 << 30

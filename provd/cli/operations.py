@@ -5,8 +5,6 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.follow import check_outcome, follow, log_after, print_lines
-from provd.cli.members.update_history import print_update_result
-from provd.cli.onboarding.selftest import print_result
 from provd.cli.output import (
     confirm,
     minute,
@@ -16,6 +14,8 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
+from provd.cli.provisioning.selftest import print_result
+from provd.cli.updates.history import print_update_result
 from provd.cli.words import guest_progress, kind_of, title_of
 
 operations_argument = click.argument("operations", nargs=-1, required=True, metavar="OPERATION...")

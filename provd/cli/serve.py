@@ -9,11 +9,11 @@ from pathlib import Path
 import trio
 
 from provd import daemon
+from provd.admin.settings.layers import load_settings
+from provd.cli.admin.credential_files import check_credential_files
 from provd.cli.offline import owner_of
-from provd.cli.onboarding.credential_files import check_credential_files
 from provd.config.provisioning import DEFAULT_CONFIG
 from provd.domain.errors import ConfigError, ProvdError, Refused, StoreDamaged, leaves_of
-from provd.settings.layers import load_settings
 from provd.system import journal, systemd
 
 EXIT_FAILED = 1

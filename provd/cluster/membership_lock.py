@@ -12,12 +12,12 @@ from datetime import datetime
 
 import trio
 
-from provd.cluster.api.member import LoginRefused
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import State
 from provd.domain.operations import TRAITS, Operation
 from provd.domain.text.wording import duration
+from provd.proxmox.api.client import LoginRefused
 from provd.store import operations
 from provd.store.cluster import departures
 from provd.store.cluster.departures import LockHolder

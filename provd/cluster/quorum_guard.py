@@ -13,12 +13,12 @@ has connected again, however briefly.
 
 from importlib.resources import files
 
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.operation_context import OperationContext
-from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.shell import shell
 
 STABLE_SECONDS = 120
 """The guard ends when the other node has voted for so long."""

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from provd.domain.errors import Invalid
 from provd.domain.hosts import IPAddress
-from provd.domain.installation import install_plan
+from provd.domain.provisioning import install_plan
 from provd.domain.text.secrets import Secret
 
 WEB_URL = re.compile(

@@ -44,12 +44,12 @@ from provd.config.fields import (
 )
 from provd.config.notify import HeartbeatSection, NotifyTarget
 from provd.config.yaml_file import Document
+from provd.domain.baremetal.architectures import Architecture
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import IPAddress, parse_file_name
-from provd.domain.installation import install_plan
-from provd.domain.installation.ssh_keys import parse_ssh_public_key
-from provd.domain.machines.architectures import Architecture
 from provd.domain.notifications import target_name
+from provd.domain.provisioning import install_plan
+from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import printable
 from provd.domain.text.secrets import Secret

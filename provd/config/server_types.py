@@ -18,10 +18,11 @@ from provd.config.deadlines import DeadlineOverrides
 from provd.config.fields import Country, Disk, Domain, Filesystem, Keyboard, Mailto, Raid, Timezone
 from provd.config.yaml_file import PARSER, Document
 from provd.config.yaml_types import typed
+from provd.domain.baremetal.power import PowerDriver
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import TEST_MACHINE, AddressPool, Host, Membership, parse_hostname
-from provd.domain.installation import install_plan
-from provd.domain.installation.disk_options import (
+from provd.domain.provisioning import install_plan
+from provd.domain.provisioning.disk_options import (
     DEFAULT_BTRFS,
     DEFAULT_LVM,
     DEFAULT_ZFS,
@@ -30,9 +31,8 @@ from provd.domain.installation.disk_options import (
     ZfsOptions,
     options_key,
 )
-from provd.domain.installation.products import Product
-from provd.domain.installation.profile import NO_PROFILE, KernelArgument, Profile
-from provd.domain.machines.power import PowerDriver
+from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.profile import NO_PROFILE, KernelArgument, Profile
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import Prose

@@ -366,7 +366,7 @@ class Event(StrEnum):
     RECOVERY_LOCKED_OUT = "recovery.locked_out"
     """The cluster refuses this provd."""
 
-    # Deprecated: see provd/deprecated/events.py.
+    # Deprecated: see provd/store/deprecated/events.py.
     HOST_WAKE = "host.wake"
     REBUILD_NOTE = "rebuild.note"
     CLUSTER_LEAVE = "cluster.leave"

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from attrs import frozen
 
-from provd.domain.cluster.residents import Resident
+from provd.domain.guests.last_guests import Resident
 from provd.domain.operations import BUILDS, Kind, Operation
 
 

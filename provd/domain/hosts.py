@@ -9,12 +9,12 @@ from typing import NewType, TypeVar
 
 from attrs import field, frozen
 
+from provd.domain.baremetal.power import HostPowerDriver, host_driver_errors
 from provd.domain.errors import Invalid, Problem
-from provd.domain.installation.layout import Layout
-from provd.domain.installation.products import Product
-from provd.domain.installation.profile import Profile
 from provd.domain.lifecycle import State
-from provd.domain.machines.power import HostPowerDriver, host_driver_errors
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.profile import Profile
 from provd.domain.text.printable import printable
 
 HostId = NewType("HostId", int)

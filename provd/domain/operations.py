@@ -6,24 +6,24 @@ from enum import StrEnum
 
 from attrs import evolve, field, frozen
 
+from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.wipe import WipedDisk
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
-from provd.domain.cluster.guest_progress import GuestProgress
-from provd.domain.cluster.guest_tasks import GuestOrders
-from provd.domain.cluster.replacement import Replacement
-from provd.domain.cluster.sit_out import SitOut
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
+from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.guest_orders import GuestOrders
+from provd.domain.guests.guest_progress import GuestProgress
 from provd.domain.hosts import HostId, OperationId, StaticAddress
-from provd.domain.installation.first_network import FirstNetwork
-from provd.domain.installation.hand_installed import HandInstalled
-from provd.domain.installation.layout import Layout
-from provd.domain.installation.restore import Restore
-from provd.domain.installation.selftest import SelftestOrder
 from provd.domain.lifecycle import REBUILD_STATES, State
-from provd.domain.machines.identity import Identity
-from provd.domain.machines.wipe import WipedDisk
-from provd.domain.rescue.home import ReturnOrders
+from provd.domain.provisioning.first_network import FirstNetwork
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.restore import Restore
+from provd.domain.provisioning.selftest import SelftestOrder
+from provd.domain.recovery.failback import ReturnOrders
+from provd.domain.recovery.replace import Replacement
 
 
 class Kind(StrEnum):

@@ -10,27 +10,28 @@ from functools import partial
 import trio
 from attrs import evolve, frozen
 
+from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
 from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, Reason, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
 from provd.domain.steps import StepRow
-from provd.operations.kinds.registry import KINDS
-from provd.operations.leftovers import list_not_done, unpin_if_restored
-from provd.operations.old_state.catch_up import note_departure, note_moved_guests
-from provd.operations.old_state.comparison import require_current
-from provd.operations.old_state.copy_first import copy_first
+from provd.operation_registry import KINDS
+from provd.operations.context import Context, Services
+from provd.operations.progress.failures import RETRY
+from provd.operations.resume.catch_up import note_departure, note_moved_guests
+from provd.operations.resume.comparison import require_current
+from provd.operations.resume.copy_first import copy_first
 from provd.operations.runner import explain
-from provd.operations.steps.boot import BEGIN_A_SYSTEM
-from provd.operations.steps.context import Context, Services
-from provd.operations.steps.step import Situation, Step, Undo
-from provd.operations.steps.temporary_key import can_retry
+from provd.operations.step import Situation, Step, Undo
+from provd.operations.unfinished import list_not_done, unpin_if_restored
 from provd.operations.unrecorded import derive_rows
-from provd.progress.failures import RETRY
-from provd.store import hosts, leftovers, operations, steps
-from provd.store.cluster import baselines, departures, snapshots
+from provd.provisioning.rebuild.steps.temporary_key import can_retry
+from provd.store import hosts, operations, steps, unfinished_steps
+from provd.store.cluster import baselines, departures
 from provd.store.database import Db
 from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
 
 NOTHING_UNDONE = "provd is outdated or locked out, so it undoes nothing on the host or in the cluster."
 
@@ -91,7 +92,7 @@ class Sequencer:
             elif step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
         left += _left_by(context, skipped)
-        owed = context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
+        owed = context.fleet.store.read(lambda db: unfinished_steps.of(db, context.host_id))
         said = context.fleet.store.read(lambda db: _step_in_cause(db, operation, outcome))
         if KINDS[operation.kind].names_leftovers:
             left += [one.message for one in owed if one.step != said]
@@ -167,11 +168,11 @@ class Sequencer:
         return first + last
 
     def _situation(self, db: Db, host: Host, options: OperationOptions) -> Situation:
-        owed = leftovers.steps(db, host.id)
+        owed = unfinished_steps.steps(db, host.id)
         return Situation(
             options=options,
             joins=self.services.access.joins(host, db),
-            pinned=snapshots.pinned(db, host.id) is not None,
+            pinned=config_backup.pinned(db, host.id) is not None,
             owed=owed if options.only is None else owed & options.only,
             done=steps.done_since(db, host.id, *BEGIN_A_SYSTEM),
         )
@@ -192,10 +193,10 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
     steps.end_current(db, operation.id, outcome, detail, change.at)
     steps.start_next(db, operation.id, change.at)
     if outcome is Outcome.DONE:
-        leftovers.resolve(db, context.host_id, step.name)
+        unfinished_steps.resolve(db, context.host_id, step.name)
     else:
         failure = f"“{step.title}” failed: {detail.rstrip('.')}."
-        leftovers.put_failure(db, context.host_id, step.name, failure, operation.id)
+        unfinished_steps.put_failure(db, context.host_id, step.name, failure, operation.id)
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)
         departures.release_lock(db, operation.id)
@@ -231,6 +232,10 @@ async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
 def _step_in_cause(db: Db, operation: Operation, outcome: Outcome) -> str | None:
     """The only incomplete step. Its error is the cause of the failure, so its leftover would repeat that."""
     failed = [row.name for row in steps.not_done(db, operation.id)]
-    if outcome is Outcome.FAILED and len(failed) == 1 and failed[0] in leftovers.failed_in(db, operation.id):
+    if (
+        outcome is Outcome.FAILED
+        and len(failed) == 1
+        and failed[0] in unfinished_steps.failed_in(db, operation.id)
+    ):
         return failed[0]
     return None

@@ -11,12 +11,13 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome, Safeguards, Stage
 from provd.domain.steps import StepRow
-from provd.operations.kinds.registry import KINDS
-from provd.operations.steps.step import Situation
-from provd.store import activity, hosts, profile_steps
+from provd.operation_registry import KINDS
+from provd.operations.step import Situation
+from provd.store import activity, hosts
+from provd.store.baremetal import wipes
 from provd.store.cluster import departures
 from provd.store.database import Db
-from provd.store.machines import wipes
+from provd.store.host_os import profile_steps
 
 PHASES: Mapping[str, str] = {Event.CLUSTER_RELEASED: "leaving", Event.CLUSTER_LEFT: "inventory"}
 """The phases of a removal, by the event that starts them. Those of a rebuild are states of the host."""

@@ -14,17 +14,17 @@ from weakref import WeakValueDictionary
 import trio
 from attrs import Factory, asdict, define, evolve
 
-from provd.deprecated.events import deprecated_row
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.errors import NotFound, StoreUnavailable
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import BOOTS, TRANSITIONS, Boots, Fact, State, advance, has_reached
 from provd.domain.text.untrusted_json import one_line
 from provd.store import activity, hosts, operations
+from provd.store.admin.authority import Authority
+from provd.store.background_jobs.registry import Roster
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now
-from provd.store.duties.roster import Roster
-from provd.store.recovery.authority import Authority
+from provd.store.deprecated.events import deprecated_row
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.journal import log_context
 

@@ -5,8 +5,8 @@ from functools import lru_cache
 
 import attrs
 
+from provd.domain.baremetal.power import differs
 from provd.domain.hosts import HostOptions
-from provd.domain.machines.power import differs
 from provd.domain.text.input_parser import new_parser
 
 PARSER = new_parser(strict=True, stored=True)

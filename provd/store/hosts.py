@@ -7,14 +7,14 @@ from datetime import datetime
 from functools import lru_cache
 from ipaddress import ip_address
 
+from provd.domain.baremetal.identity import best_label
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import TEST_MACHINE, Host, HostId, HostOptions, IPAddress, Mac, Sighting
-from provd.domain.installation.layout import Layout
 from provd.domain.lifecycle import BOOTS, Boots, State
-from provd.domain.machines.identity import best_label
+from provd.domain.provisioning.layout import Layout
+from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
 from provd.store.host_options import options_from_json, options_to_json
-from provd.store.machines.hardware import PARSER, to_json
 
 ALL = -1
 """No limit (SQLite)."""

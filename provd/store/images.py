@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.installation.products import Product
+from provd.domain.provisioning.products import Product
 from provd.store.database import Db, moment, timestamp
 
 _IMAGES = "SELECT * FROM images LEFT JOIN proven_images USING (sha256)"

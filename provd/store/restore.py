@@ -9,10 +9,10 @@ from pathlib import Path
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import StoreError
 from provd.domain.operations import Operation
-from provd.store import activity, auth
+from provd.store import activity
+from provd.store.admin import auth, takeover
 from provd.store.backup import back_up
 from provd.store.database import connect, migrate, migrations, now, transaction
-from provd.store.recovery import takeover
 from provd.system.files import sync_path
 
 REASON = "the database was restored from a backup"

@@ -21,13 +21,13 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
-from provd.deprecated.running_operations import RECENT, UPDATED, last_activity_before_update
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.lifecycle import ALL_STATES, ANSWERED, State
 from provd.domain.text.wording import duration
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, timestamp
+from provd.store.deprecated.running_operations import RECENT, UPDATED, last_activity_before_update
 from provd.system import clock
 from provd.system.clock import boot_seconds
 from provd.system.files import sync_path

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta, tzinfo
 from pathlib import Path
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from provd.domain.installation.timezones import TIMEZONES
+from provd.domain.provisioning.timezones import TIMEZONES
 
 LOCALTIME = Path("/etc/localtime")
 

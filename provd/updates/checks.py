@@ -1,167 +1,248 @@
-"""Whether provd may install what apt plans. Pure functions of what the member has reported."""
+"""The checks before an update, a restart or a maintenance. None erases anything, and none can be forced."""
 
-import re
-from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Sequence
 
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.protection import runs_provd
+from provd.cluster.drain.plan import GuestPlan, plan_guests
+from provd.cluster.ok_to_stop import conditions
+from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.cluster.ok_to_stop.quorum import regain_quorum, unexpected_restart, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
-from provd.domain.cluster.updates import Obstacle, Updates
-from provd.domain.text.wording import listed, size
-from provd.updates.kernels.remove import FINISH_REMOVAL
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.hosts import HostId
+from provd.domain.operations import Guests
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.wording import duration
+from provd.domain.updates.packages import Outlook, Updates
+from provd.host_os.apt.checks import apt_advice, check_updates
+from provd.host_os.kernels.pins import check_unpin
+from provd.host_os.next_boot.checks import check_next_boot
+from provd.host_os.next_boot.facts import read_next_boot
+from provd.provisioning.preflight.checks.own_machine import check_provd
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.updates.pending import READ_SECONDS, PendingUpdates
 
-ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
-RELEASES = {
-    "proxmox-ve": "Proxmox VE",
-    "pve-manager": "Proxmox VE",
-    "base-files": "Debian",
-    "ceph-base": "Ceph",
-}
-"""The major version of each package is the release of a product."""
-
-FINISH_PACKAGES = (
-    "Unless apt still runs on the node, run `dpkg --configure -a` there, and then "
-    "`apt-get -f install --no-remove`, even if the first fails. If `dpkg --audit` still lists a package, "
-    "run `apt-get install --reinstall --no-remove PACKAGE`."
-)
-"""dpkg installs no missing dependency, and only a reinstallation repairs a half-unpacked package."""
-
-RESERVE = 512 << 20
-"""Bytes that must stay free. dpkg unpacks each file beside the old one, and /etc/pve needs the same disk."""
-KERNEL_BYTES = 160 << 20
-"""In /boot, for a kernel with its initramfs."""
-
-PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
-REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
-_NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
-"""How apt says that it has not reached a server."""
+WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
 
 
-def check_updates(name: str, found: Updates) -> list[Check]:
-    checks = [_repositories(name, found), *_plan(name, found)]
-    return [*checks, _space(name, found)] if found.packages else checks
+@frozen(kw_only=True)
+class GuestChoice:
+    """What the operator allows for guests that do not migrate live."""
+
+    restart_guests: bool = False
+    shut_down_guests: bool = False
 
 
-def check_obstacle(name: str, found: Updates) -> Check:
-    """For a member that has one."""
-    if found.obstacle is Obstacle.NO_REPOSITORY:
-        return _no_repository(name)
-    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _repositories(name, found)
+@frozen(kw_only=True)
+class CheckedMember:
+    report: PreflightReport
+    facts: Facts
+    updates: Updates
+    """Empty if the member did not answer."""
+    choice: GuestChoice
+    unpins: bool = False
+    """`updates` is what the member would report without its pin."""
+
+    @property
+    def drains(self) -> bool:
+        """Nothing moves the guests of the only member, or of one that is in maintenance."""
+        return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
+
+    def restart(self, *, is_updated: bool) -> Absence:
+        return Absence(
+            purpose=Purpose.RESTART,
+            guests=Guests.chosen(move=self.drains, restart=self.choice.restart_guests),
+            shuts_down=self.choice.shut_down_guests,
+            is_updated=is_updated,
+        )
 
 
-def _no_repository(name: str) -> Check:
-    return warning(
-        "repositories",
-        f"{name} has no repository of Proxmox VE, so it only gets other updates.",
-        advice=f"Add one. {REPOSITORIES}",
+@frozen(eq=False)
+class MemberChecks:
+    preflight: Preflight
+    pending: PendingUpdates
+
+    async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedMember:
+        """Downloads the package lists. Raises `NotFound`."""
+        found = await self._ask(host_id, "updated", choice, refresh=True)
+        if found.report.blockers:
+            return found
+        name, why = found.facts.name, found.updates.restart_expected
+        checks = [*check_updates(name, found.updates), *self.pending.check_kernel(name, found.updates)]
+        if why and restart:
+            checks.append(ok("restart", f"provd restarts {name}, because {why}."))
+            return await self._restart(_with(found, checks), WITHOUT_RESTART, is_updated=True)
+        if why:
+            checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
+        elif found.updates.packages and restart:
+            found = evolve(found, report=evolve(found.report, outlook=Outlook(may_restart=True)))
+            checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
+            checks += filter(
+                None, [unexpected_restart(found.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
+            )
+        elif found.updates.packages:
+            checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
+        return _with(found, checks)
+
+    async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedMember:
+        """Raises `NotFound`."""
+        found = await self._ask(host_id, "restarted", choice, refresh=False)
+        if unpin and not found.report.blockers:
+            found = _without_pin(found)
+        found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
+        if found.updates.is_unfinished:
+            message = f"dpkg has not finished an installation on {found.facts.name}."
+            found = _with(found, [impossible("packages", message, advice=apt_advice(found.updates))])
+        return found if found.report.blockers else await self._restart(found)
+
+    async def restart_now(
+        self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
+    ) -> PreflightReport:
+        """For the running operation."""
+        facts = evolve(await self.preflight.collect_member(host_id), busy=None)
+        found = _checked(facts, "restarted", updates, choice)
+        if unpin:
+            found = _without_pin(found)
+        return (found if found.report.blockers else await self._restart(found)).report
+
+    async def preview(self, host_id: HostId) -> GuestPlan | str:
+        """The plan of an update that may restart and shut down guests, or why there is none. Only reads."""
+        choice = GuestChoice(restart_guests=True, shut_down_guests=True)
+        found = _checked(await self.preflight.collect_member(host_id), "updated", Updates(), choice)
+        if found.report.blockers:
+            return found.report.blockers[0].message
+        absence = found.restart(is_updated=True)
+        facts = await self.preflight.absences.add_to(found.facts, absence)
+        if not facts.knows_guests:
+            return "The cluster did not list them."
+        unread = [one for one in (facts.migrations, facts.configs, facts.view) if isinstance(one, str)]
+        return f"provd could not read them: {unread[0]}." if unread else plan_guests(absence, facts)
+
+    async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedMember:
+        choice = GuestChoice(restart_guests=restart_guests)
+        found = await self._ask(host_id, "put into maintenance", choice, refresh=False)
+        facts = found.facts
+        if facts.name in facts.away.in_maintenance:
+            return _with(found, [impossible("maintenance", f"{facts.name} is in maintenance already.")])
+        if found.report.blockers:
+            return found
+        absence = Absence(
+            purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests)
+        )
+        checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
+        if facts.own_guest:
+            checks.append(warning("provd", f"{facts.own_guest}. It migrates to another node first."))
+        if runs_provd(facts.host):
+            checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
+        return _with(found, checks)
+
+    async def end_maintenance(self, host_id: HostId) -> CheckedMember:
+        found = await self._ask(host_id, "returned to service", GuestChoice(), refresh=False)
+        name = found.facts.name
+        if found.facts.in_maintenance or name in found.facts.away.closed:
+            return found
+        return _with(found, [impossible("maintenance", f"{name} is not in maintenance.")])
+
+    async def _ask(
+        self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
+    ) -> CheckedMember:
+        self.pending.admin.forget_logins()
+        found = _checked(await self.preflight.collect_member(host_id), participle, Updates(), choice)
+        facts = found.facts
+        if found.report.blockers:
+            return found
+        updates = await self.pending.ask(facts.host, refresh=refresh)
+        if isinstance(updates, Updates):
+            return evolve(found, updates=updates)
+        advice = f"Make sure that provd can log in to {facts.name} over SSH: `provd cluster check`."
+        return _with(found, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)])
+
+    async def _restart(
+        self, found: CheckedMember, alternative: str = "", *, is_updated: bool = False
+    ) -> CheckedMember:
+        """`alternative` is added to the advice of each check that blocks."""
+        absence, boot = found.restart(is_updated=is_updated), list[Check]()
+
+        async def look_at_boot() -> None:
+            kernel = found.updates.next_kernel if found.unpins else ""
+            boot.extend(await self._next_boot(found.facts.name, kernel))
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(look_at_boot)
+            facts = await self.preflight.absences.add_to(found.facts, absence)
+        plan = plan_guests(absence, facts)
+        own = self.pending.connection.own_guest.last
+        checks = [*conditions.check(absence, facts), *boot, *check_provd(facts, plan, own)]
+        outlook = Outlook(
+            restarts=True,
+            moved_with_restart=tuple(plan.restarted),
+            shut_down=tuple(plan.shut_down),
+        )
+        return _with(
+            evolve(found, report=evolve(found.report, outlook=outlook)),
+            [
+                evolve(one, advice=f"{one.advice} {alternative}".strip()) if one.blocks else one
+                for one in checks
+            ],
+        )
+
+    async def _next_boot(self, name: str, kernel: str) -> list[Check]:
+        why = f"no response within {duration(READ_SECONDS)}"
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                async with self.pending.admin.open_node(name) as session:
+                    return check_next_boot(name, await read_next_boot(session.run, kernel))
+            except (ClusterFailed, SshFailed) as exc:
+                why = str(exc)
+        return [
+            unknown(
+                "next boot", f"provd could not read what the next boot of {name} needs.", why, "Check again."
+            )
+        ]
+
+
+def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedMember:
+    report = PreflightReport(
+        host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
     )
+    checks = [running_member(facts), *filter(None, [unread_maintenance(facts)])]
+    return _with(CheckedMember(report=report, facts=facts, updates=updates, choice=choice), checks)
 
 
-def _repositories(name: str, found: Updates) -> Check:
-    if errors := "; ".join(found.repository_errors):
-        advice = f"Correct or disable it. {REPOSITORIES}"
-        if found.obstacle is Obstacle.SUBSCRIPTION:
-            advice = (
-                "The enterprise repository needs a subscription. Enter its key, or disable each enterprise "
-                f"repository and add No-Subscription. {REPOSITORIES}"
-            )
-        elif any(map(_NO_NETWORK.search, found.repository_errors)):
-            advice = (
-                f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
-                f"first. If both work, correct the address of the repository. {REPOSITORIES}"
-            )
-        return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)
-    if found.other_releases and not found.codename:
-        return warning(
-            "repositories",
-            f"provd could not read which release of Debian {name} runs, so it cannot tell whether these "
-            f"repositories fit: {listed(found.other_releases)}.",
-            advice="Check VERSION_CODENAME in /etc/os-release.",
+def _without_pin(found: CheckedMember) -> CheckedMember:
+    check = check_unpin(found.facts.name, found.updates)
+    return _with(evolve(found, updates=found.updates.unpinned, unpins=found.updates.can_unpin), [check])
+
+
+def running_member(facts: Facts) -> Check:
+    name = facts.name
+    if facts.busy is not None:
+        return impossible("member", f"{facts.busy}.")
+    if isinstance(facts.survey, str):
+        return unknown(
+            "member", "provd could not ask the cluster.", facts.survey, "Run `provd cluster check`."
         )
-    if found.other_releases:
-        return warning(
-            "repositories",
-            f"{name} runs Debian {found.codename}, but has a repository for another release: "
-            f"{listed(found.other_releases)}.",
-            advice=f"Change it to {found.codename}, or its packages get no suitable updates. {REPOSITORIES}",
-        )
-    if not found.has_pve_repository:
-        return _no_repository(name)
-    return ok("repositories", f"All repositories of {name} answer.")
-
-
-def _plan(name: str, found: Updates) -> Iterator[Check]:
-    if errors := "; ".join(found.apt_errors):
-        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(found))
-        return
-    removed = [one.name for one in found.packages if not one.new]
-    evidence = ", ".join(str(one) for one in found.packages if one.new)
-    if lost := ", ".join(one for one in removed if one in ESSENTIAL):
-        yield impossible(
-            "packages",
-            f"The update would remove {lost} from {name}.",
-            f"removed: {', '.join(removed)}",
-            f"Usually a repository is missing, or is for another release. {REPOSITORIES}",
-        )
-    elif removed:
-        yield warning("packages", f"The update removes {', '.join(removed)} from {name}.", evidence)
-    elif found.packages:
-        yield ok("packages", f"The update removes no package from {name}.", evidence)
-    if major := next((one for one in found.packages if one.name in RELEASES and one.changes_major), None):
-        product = RELEASES[major.name]
-        yield impossible(
-            "release",
-            f"The update would change the major release of {product} on {name}: {major}.",
-            advice=f"Follow the upgrade guide of {product}, or go back to the repositories of this release.",
-        )
-    if found.held_back:
-        yield warning(
-            "held back",
-            f"apt holds back {found.held_back} of the packages of {name}.",
-            advice="`apt list --upgradable` on it names them.",
-        )
-
-
-def apt_advice(found: Updates) -> str:
-    older = ", ".join(str(one) for one in found.packages if one.is_downgrade)
-    if older and not found.is_unfinished:
-        return (
-            f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
-            "/etc/apt/preferences.d, or downgrade by hand with `apt-get install --no-remove PACKAGE=VERSION`."
-        )
-    if found.has_half_purged_kernel:  # The repositories may no longer have it for a reinstallation.
-        return f"{FINISH_REMOVAL}."
-    return FINISH_PACKAGES
-
-
-def _space(name: str, found: Updates) -> Check:
-    places = {one.path: one for one in found.space}
-    kernels = sum(one.is_kernel for one in found.packages)
-    wanted = {PACKAGES: found.growth + RESERVE, CACHE: found.download, BOOT: kernels * KERNEL_BYTES}
-    needed: Counter[str] = Counter()
-    for path, count in wanted.items():
-        if path in places:
-            needed[places[path].filesystem] += count
-        elif count:
-            return unknown("disk space", f"{name} did not report the free space in {path}.")
-    for place in found.space:
-        if place.free < needed[place.filesystem]:
-            return impossible(
-                "disk space",
-                f"{name} has {size(place.free)} free in {place.path}, but the update needs "
-                f"{size(needed[place.filesystem])}.",
-                advice="Make room, for example with `apt-get clean` and `apt-get autoremove`. Read the "
-                "list of the latter before you agree: it can have packages that you still use.",
-            )
-    # proxmox-boot-tool copies each new kernel before it removes an old one. These partitions are small, so
-    # the estimate is the running kernel and a quarter.
-    copies = bool(kernels) * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
-    if full := next((one for one in found.boot_partitions if one.free < copies), None):
+    if facts.cluster is None or facts.member is None:
+        return impossible("member", f"{name} is not in the cluster.")
+    if not facts.credentials.ssh_key:
+        advice = "Run `provd cluster connect`."
+        return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
+    if not facts.member.online:
         return impossible(
-            "disk space",
-            f"{name} has {size(full.free)} free on the boot partition {full.path}, but the update needs "
-            f"{size(copies)}.",
-            advice="Remove an old kernel of `proxmox-boot-tool kernel list` with `apt-get purge PACKAGE`, "
-            "then run `proxmox-boot-tool refresh`. Keep the running, the newest and a pinned kernel, and "
-            "decline if apt would remove proxmox-ve.",
+            "member",
+            f"{name} is offline.",
+            advice=f"Start it, and check again. If it is dead, replace it. {MAY_STAY_OFF}.",
         )
-    return ok("disk space", f"{name} has room for the update.", f"{size(places[PACKAGES].free)} free")
+    if not facts.cluster.quorate:
+        return impossible("member", "The cluster has no quorum.", advice=regain_quorum(facts.cluster))
+    return ok("member", f"{name} is an online node of the cluster.")
+
+
+def _with(found: CheckedMember, checks: Sequence[Check]) -> CheckedMember:
+    final = (evolve(one, final=one.blocks) for one in checks)
+    return evolve(found, report=evolve(found.report, checks=(*found.report.checks, *final)))

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from provd.domain.checks import Check, impossible, warning
-from provd.domain.cluster.updates import Updates
+from provd.domain.updates.packages import Updates
 
 NAME = "failed kernel"
 

@@ -8,24 +8,24 @@ from functools import partial
 import trio
 from attrs import evolve, field, frozen
 
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.connection import ClusterConnection
+from provd.domain.background_jobs import Duty, Record
 from provd.domain.checks import Check
-from provd.domain.cluster.updates import UpdateReport, Updates
-from provd.domain.duties import Duty, Record
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
+from provd.domain.updates.packages import UpdateReport, Updates
+from provd.host_os.apt import commands, download
+from provd.host_os.apt.replies import parse_updates
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.connection import ClusterConnection
 from provd.store import hosts, operations
-from provd.store.cluster import updates
+from provd.store.background_jobs.deferrals import member_excuse
+from provd.store.background_jobs.registry import Assignment
 from provd.store.database import Db, now
-from provd.store.duties.excuses import member_excuse
-from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Fleet
-from provd.updates import commands, download
+from provd.store.updates import pending
 from provd.updates.failed_kernels import check_kernel
-from provd.updates.replies import parse_updates
-from provd.updates.result.late import complete_results
+from provd.updates.result.complete_later import complete_results
 
 READ_SECONDS = 240.0
 """apt needs two minutes to give up a repository that does not answer."""
@@ -80,10 +80,10 @@ class PendingUpdates:
         return sorted(found, key=lambda host: host.hostname)
 
     def last(self, host: Host) -> UpdateReport | None:
-        return self.fleet.store.read(lambda db: updates.report_of(db, host.id))
+        return self.fleet.store.read(lambda db: pending.report_of(db, host.id))
 
     def check_kernel(self, name: str, found: Updates, *, unattended: bool = False) -> list[Check]:
-        return check_kernel(name, found, self.fleet.store.read(updates.failed_kernels), unattended=unattended)
+        return check_kernel(name, found, self.fleet.store.read(pending.failed_kernels), unattended=unattended)
 
     async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
         """Returns the reason if the member does not answer. `refresh`: download the package lists first."""
@@ -105,7 +105,7 @@ class PendingUpdates:
         if not refresh and isinstance(found, Updates) and last and isinstance(last.updates, Updates):
             kept = evolve(found, repository_errors=last.updates.repository_errors)
         report = UpdateReport(at=now(), updates=kept)
-        await self.fleet.store.write(lambda db: updates.put_report(db, host.id, report))
+        await self.fleet.store.write(lambda db: pending.put_report(db, host.id, report))
         return found
 
     async def ask_all(self, chosen: Iterable[Host]) -> None:
@@ -149,7 +149,7 @@ class PendingUpdates:
 
 
 def _reports(db: Db) -> dict[str, UpdateReport | None]:
-    return {host.hostname: updates.report_of(db, host.id) for host in hosts.everyone(db)}
+    return {host.hostname: pending.report_of(db, host.id) for host in hosts.everyone(db)}
 
 
 def _error(found: Updates | str) -> str:

@@ -6,14 +6,14 @@ from importlib.resources import files
 
 from attrs import frozen
 
-from provd.cluster.ssh.shell import shell
-from provd.cluster.status.roles import FUNCTIONS
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.profile.scripts import Run
-from provd.updates.commands import HEAD, restart_command
-from provd.updates.replies import named_facts
+from provd.host_os.apt.commands import HEAD, restart_command
+from provd.host_os.apt.replies import named_facts
+from provd.host_os.scripts import Run
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'
 

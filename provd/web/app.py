@@ -8,72 +8,58 @@ from quart_trio import QuartTrio
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import IntegerConverter, Map
 
-from provd.cluster.account_login import AccountLogin
-from provd.deprecated import routes as deprecated_routes
 from provd.domain.errors import NotFound
+from provd.proxmox.account_login import AccountLogin
 from provd.store import activity
 from provd.store.database import Db
-from provd.web import image_downloads, images, navigation
-from provd.web.cluster import (
-    cluster,
-    connection,
-    forecast,
-    renewal,
-    schedule,
-    servers,
-    update_history,
-    updates,
+from provd.web import navigation
+from provd.web.admin import (
+    access,
+    accounts,
+    api_docs,
+    command_logins,
+    database_dump,
+    doctor,
+    first_steps,
+    manual,
+    readiness,
+    security,
+    self_backup,
+    status,
 )
+from provd.web.baremetal import add_page, boot, boot_files, boot_once, image_downloads, images, power
+from provd.web.cluster import cluster, connection, infrastructure_guests
 from provd.web.daemon_parts import Parts
-from provd.web.hosts import (
-    all_hosts,
-    answer_preview,
-    boot_once,
-    boot_trail,
-    declared_hosts,
-    edit,
-    health,
-    host,
-    inspection,
-    move,
-    onto,
-    power,
-    removal,
-    replace,
-    running_system,
-    saved_files,
-    snapshots,
-)
+from provd.web.deprecated import routes as deprecated_routes
+from provd.web.fault_report import api as report_api
+from provd.web.host_os import config_backup, saved_files
 from provd.web.hosts import api as hosts_api
+from provd.web.hosts import declared_hosts, edit, host, running_system
 from provd.web.http import assets, compression, errors, idempotency, request_security
 from provd.web.http import events as event_stream
 from provd.web.http.endpoints import Header, Media, endpoint
 from provd.web.json_views import activity_view
-from provd.web.machines import add_page, boot, boot_files
+from provd.web.monitoring import health, heartbeat, notifications
 from provd.web.operations import api as operations_api
-from provd.web.operations import leftovers, operation, selftests, system_disks, wipe
-from provd.web.recovery import page as recovery_page
-from provd.web.recovery import sheet as recovery_sheet
-from provd.web.rendering import Pages
-from provd.web.report import api as report_api
-from provd.web.service import (
-    access,
-    accounts,
-    api_docs,
-    backup,
-    command_logins,
-    doctor,
-    first_steps,
-    heartbeat,
-    manual,
-    notifications,
-    readiness,
-    recovery,
-    security,
-    status,
+from provd.web.operations import operation, unfinished_steps
+from provd.web.overview import page as all_hosts
+from provd.web.provisioning import (
+    add,
+    answer_preview,
+    boot_progress,
+    manual_install,
+    remove,
+    selftest,
+    system_disks,
+    wipe,
 )
+from provd.web.recovery import forecast, move, replace
+from provd.web.recovery import forecast_page as recovery_page
+from provd.web.recovery import runbook as recovery_sheet
+from provd.web.rendering import Pages
 from provd.web.settings import api as settings_api
 from provd.web.settings import page as settings_page
+from provd.web.updates import api, history_api, rollout, schedule
 from provd.web.updates import page as updates_page
 
 ROWS_AT_ONCE = 200
@@ -118,7 +104,7 @@ def create_app(parts: Parts) -> QuartTrio:
     )
     app.register_blueprint(hosts_api.blueprint(parts))
     app.register_blueprint(operations_api.blueprint(parts))
-    app.register_blueprint(boot_trail.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
+    app.register_blueprint(boot_progress.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
     app.register_blueprint(power.blueprint(parts.power))
     app.register_blueprint(boot_once.blueprint(parts.tool_starter))
     pages = Pages(
@@ -138,31 +124,31 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(command_logins.blueprint(parts.fleet, logins))
     app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))
     app.register_blueprint(accounts.blueprint(parts.fleet))
-    app.register_blueprint(backup.blueprint(parts.store))
+    app.register_blueprint(database_dump.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
     app.register_blueprint(add_page.blueprint(parts, pages))
     app.register_blueprint(first_steps.blueprint(parts))
     app.register_blueprint(connection.blueprint(parts))
-    app.register_blueprint(inspection.blueprint(parts, pages))
-    app.register_blueprint(onto.blueprint(parts, pages))
-    app.register_blueprint(renewal.blueprint(parts))
-    app.register_blueprint(updates.blueprint(parts))
-    app.register_blueprint(update_history.blueprint(parts))
+    app.register_blueprint(add.blueprint(parts, pages))
+    app.register_blueprint(manual_install.blueprint(parts, pages))
+    app.register_blueprint(rollout.blueprint(parts))
+    app.register_blueprint(api.blueprint(parts))
+    app.register_blueprint(history_api.blueprint(parts))
     app.register_blueprint(updates_page.blueprint(parts, pages))
     app.register_blueprint(move.blueprint(parts))
-    app.register_blueprint(servers.blueprint(parts))
+    app.register_blueprint(infrastructure_guests.blueprint(parts))
     app.register_blueprint(forecast.blueprint(parts))
     app.register_blueprint(schedule.blueprint(parts))
     app.register_blueprint(security.blueprint(parts.config, pages))
-    for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):
+    for page in (answer_preview, declared_hosts, unfinished_steps, readiness, status, system_disks, wipe):
         app.register_blueprint(page.blueprint(parts))
-    for page in (edit, health, recovery, removal, report_api, running_system):
+    for page in (edit, health, self_backup, remove, report_api, running_system):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation, recovery_page, recovery_sheet, saved_files):
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))
-    for page in (replace, selftests, snapshots):
+    for page in (replace, selftest, config_backup):
         app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
@@ -189,7 +175,7 @@ def create_app(parts: Parts) -> QuartTrio:
         bounds=lambda: parts.store.read(activity.bounds),
         change_signal=parts.fleet.page_signal,
         downloads=event_stream.Downloads(
-            current=lambda: [boot_trail.progress_view(one) for one in parts.downloads.current()],
+            current=lambda: [boot_progress.progress_view(one) for one in parts.downloads.current()],
             change_signal=parts.downloads.change_signal,
         ),
     )
@@ -216,7 +202,7 @@ def create_app(parts: Parts) -> QuartTrio:
         Response, Media("text/plain"), Media("application/openmetrics-text")
     ]:
         """Show metrics for Prometheus."""
-        from provd.web.service.metrics import exposition  # loads prometheus-client only if it is needed
+        from provd.web.monitoring.metrics import exposition  # loads prometheus-client only if it is needed
 
         body, content_type = exposition(parts, request.headers.get("Accept", ""))
         return Response(body, content_type=content_type)

@@ -11,18 +11,18 @@ from typing import Annotated, Literal, TypedDict
 
 import attrs
 
+from provd.baremetal.pxe.mac_vendors import vendor_of
 from provd.config.server_types import ServerType
 from provd.domain.activity import Activity, Level
-from provd.domain.cluster.updates import Obstacle
 from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host, HostId, HostOptions, OperationId, Sighting
-from provd.domain.installation.products import Product
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.health.nodes import NodeReport
-from provd.netboot.mac_vendors import vendor_of
-from provd.progress.timeline import MILESTONES
-from provd.progress.usual_times import Usual
+from provd.domain.provisioning.products import Product
+from provd.domain.updates.packages import Obstacle
+from provd.monitoring.health.nodes import NodeReport
+from provd.operations.progress.timeline import MILESTONES
+from provd.operations.progress.usual_times import Usual
 from provd.store.host_options import options_to_json
 
 View = Mapping[str, object]

@@ -3,7 +3,7 @@
 import logging
 from collections.abc import Mapping
 
-from provd.domain.forecast.words import at_risk
+from provd.domain.recovery.forecast.words import at_risk
 from provd.store import hosts
 from provd.store.database import now
 from provd.web.daemon_parts import Parts

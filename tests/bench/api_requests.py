@@ -18,13 +18,13 @@ from tempfile import TemporaryDirectory
 
 import trio
 
-from cluster.traffic import counting
 from deploy.lab.runtime import SIMULATOR
 from endtoend.cluster.test_dry_run_traffic import connected
 from provd import daemon
 from provd.domain.operations import Kind
-from provd.operations.renew_cluster import RenewalRequest
-from provd.operations.start_update import ClusterUpdateRequest
+from provd.updates.rollout import RenewalRequest
+from provd.updates.start import ClusterUpdateRequest
+from proxmox.traffic import counting
 from simulator.simulation import SEED, Simulation
 
 DRY_RUNS = {"update": (ClusterUpdateRequest(), Kind.UPDATE), "rebuild": (RenewalRequest(), Kind.REBUILD)}

@@ -15,8 +15,8 @@ ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 from example_config import example_config  # noqa: E402
 from provd.domain.hosts import Mac  # noqa: E402
-from provd.operations.declared_hosts import DeclaredHosts  # noqa: E402
-from provd.operations.registration import HostDefinition  # noqa: E402
+from provd.provisioning.hosts.declared import DeclaredHosts  # noqa: E402
+from provd.provisioning.hosts.register import HostDefinition  # noqa: E402
 from provd.wiring import open_parts  # noqa: E402
 
 FEW, MANY, RUNS = 100, 1000, 3

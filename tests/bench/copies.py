@@ -13,11 +13,11 @@ from types import SimpleNamespace
 
 import trio
 
-from provd.recovery import nodes
-from provd.recovery.copy_file import Summary, file_name, write_copy
-from provd.recovery.history import ANYWHERE, History, remember
-from provd.recovery.holders import Survey, spread
-from provd.recovery.key import new_recovery_key, parse_recovery_key
+from provd.admin.self_backup import nodes
+from provd.admin.self_backup.distribute import Survey, spread
+from provd.admin.self_backup.file_format import Summary, file_name, write_copy
+from provd.admin.self_backup.history import ANYWHERE, History, remember
+from provd.admin.self_backup.key import new_recovery_key, parse_recovery_key
 from provd.store.database import now, open_store
 
 MIB, OWNER = 1 << 20, "0123abcd"

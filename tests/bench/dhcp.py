@@ -21,9 +21,9 @@ from attrs import frozen
 
 ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
+from baremetal.pxe.dhcp.client import packet  # noqa: E402
 from namespaces import Namespace, namespaces, obstacle, plug  # noqa: E402
 from namespaces import bridge as make_bridge  # noqa: E402
-from netboot.dhcp.client import packet  # noqa: E402
 
 ROUNDS = {1: 150, 100: 20, 1000: 5}
 """How many storms of each size."""
@@ -142,7 +142,7 @@ async def main() -> None:
         clients, ours, theirs = stack.enter_context(namespaces("clients", "provd", "dnsmasq"))
         programs: dict[str, tuple[Namespace, str, list[str]]] = {
             "provd": (ours, "10.77.1", [
-                sys.executable, str(ROOT / "tests/netboot/dhcp/responder.py"),
+                sys.executable, str(ROOT / "tests/baremetal/pxe/dhcp/responder.py"),
                 "--interface", "lan", "--subnet", "10.77.1.0/24", "--quiet",
             ]),
             "dnsmasq": (theirs, "10.77.2", [

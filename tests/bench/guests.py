@@ -10,8 +10,8 @@ import subprocess
 import sys
 import time
 
-from provd.cluster.status.migrations import Answers, migrations_command, parse_migrations
 from provd.domain.cluster.cluster import Guest
+from provd.proxmox.read.migrations import Answers, migrations_command, parse_migrations
 
 
 def run(script):

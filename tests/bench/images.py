@@ -27,12 +27,12 @@ from attrs import frozen
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
 from deploy.lab.homelab import free_port
+from provd.baremetal.images.composite_file import CompositeFile, Extent
+from provd.baremetal.images.downloads import Downloads
+from provd.baremetal.images.installer_access import Served
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
+from provd.baremetal.images.installer_mode import MODE_FILE_SIZE
 from provd.domain.hosts import HostId, OperationId
-from provd.images.composite_file import CompositeFile, Extent
-from provd.images.downloads import Downloads
-from provd.images.installer_access import Served
-from provd.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
-from provd.images.installer_mode import MODE_FILE_SIZE
 from provd.web.http import image_server
 from provd.web.http.server import listen
 

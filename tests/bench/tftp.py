@@ -28,7 +28,7 @@ import trio
 from attrs import frozen
 
 sys.path.insert(0, str(Path(__file__).parents[2]))
-from provd.netboot.tftp.server import Limits, serve
+from provd.baremetal.pxe.tftp.server import Limits, serve
 
 SERVER_CORE, CLIENT_CORE = 0, 1
 NAME = "ipxe.efi"

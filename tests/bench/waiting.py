@@ -45,8 +45,8 @@ exec /bin/sleep "$@"
 
 def instrument(log, **_):
     """Runs in the process of the daemon. A line of `log` has a part, its place, start and seconds."""
-    from provd.cluster import changes
-    from provd.cluster.ssh import host
+    from provd.proxmox import admin
+    from provd.proxmox.ssh import host
 
     def note(part, place, began):
         if trio.lowlevel.current_task().name.split()[0] in ("rebuild", "update"):
@@ -68,7 +68,7 @@ def instrument(log, **_):
             note("logins", address, began)
             yield session
 
-    trio.sleep, changes.connect, host.connect = sleep, connect, connect
+    trio.sleep, admin.connect, host.connect = sleep, connect, connect
 
 
 def seconds(text):

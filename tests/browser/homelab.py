@@ -15,8 +15,8 @@ from attrs import Factory, define
 
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World, open_world
+from provd.admin.settings.layers import load_file
 from provd.domain.lifecycle import State
-from provd.settings.layers import load_file
 from provd.store.database import open_store
 from provd.web.http import auth
 from provd.wiring import database_path

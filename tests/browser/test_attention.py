@@ -7,9 +7,9 @@ from playwright.sync_api import expect
 from browser.homelab import open_homelab
 from browser.pages import open_page
 from endtoend.world import patch_daemons
-from notifications.receivers import WebServer
-from provd.health.concerns import CHECK_CLUSTER, Concern
-from provd.web.hosts import health
+from monitoring.notifications.receivers import WebServer
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+from provd.web.monitoring import health
 
 
 def with_concerns(patch):

@@ -6,8 +6,8 @@ from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import open_page
-from provd.forecast.sheet.sheet import recovery_sheet
-from provd.settings.layers import load_file
+from provd.admin.settings.layers import load_file
+from provd.recovery.runbook.sheet import recovery_sheet
 from provd.web.rendering import environment
 from provd.wiring import open_parts
 from web.recovery.made_up import cluster, homelab, store

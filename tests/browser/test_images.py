@@ -4,10 +4,10 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
+from baremetal.images.iso_maker import make_iso
 from browser.homelab import Homelab
 from browser.pages import never_loaded_again, open_page
 from endtoend.live_image import IMAGE
-from images.iso_maker import make_iso
 
 
 def test_an_iso_is_uploaded(lab: Homelab, page: Page, tmp_path: Path) -> None:

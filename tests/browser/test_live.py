@@ -15,17 +15,18 @@ from browser.conftest import open_context
 from browser.dashboard import open_dashboard
 from browser.live import compare, open_tab
 from browser.pages import never_loaded_again, open_page
-from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.baremetal.wipe import Wipe
 from provd.domain.hosts import Mac
-from provd.domain.machines.wipe import Wipe
 from provd.domain.operations import UNEXPLAINED, Kind, OperationOptions, Outcome, kind_words
+from provd.domain.updates.packages import UpdateReport, Updates
 from provd.store import operations, steps
-from provd.store.cluster import forecasts, renewals, updates
+from provd.store.baremetal import selftests, wipes
 from provd.store.database import now
-from provd.store.machines import selftests, wipes
+from provd.store.recovery import forecast
+from provd.store.updates import pending, rollouts
 from provd.web.app import create_app
 from provd.web.http.request_security import ROUTES, Plane
-from selftest.test_proof import TEST
+from provisioning.selftest.test_verify import TEST
 from web.page_lab import sighted
 from web.stored_cluster import see
 
@@ -88,7 +89,7 @@ async def begin(parts, kind):
     def record(db):
         end(db)
         if kind in ROLLOUTS:
-            renewals.start(
+            rollouts.start(
                 db, [1, 2], started_by="a test", restart_guests=True, window=None, at=now(), kind=kind
             )
         operation = operations.open_(db, host, kind, "a test", now())
@@ -111,7 +112,7 @@ def advance(operation_id, db):
 def end(db):
     for one in operations.active(db):
         operations.close(db, one.id, Outcome.DONE, UNEXPLAINED, now())
-    renewals.end(db, now())
+    rollouts.end(db, now())
 
 
 @pytest.mark.parametrize("kind", Kind)
@@ -132,9 +133,9 @@ def test_pages_and_their_numbers_follow_the_cluster(dashboard, tabs):
     dashboard.do(see, dead=["pve2"])
     compare(*tabs.values())
     dashboard.do(see)
-    dashboard.do(write, lambda db: updates.put_report(db, 3, UpdateReport(at=now(), updates=Updates())))
+    dashboard.do(write, lambda db: pending.put_report(db, 3, UpdateReport(at=now(), updates=Updates())))
     # A node that is not checked yet is not at risk.
-    dashboard.do(write, forecasts.forget)
+    dashboard.do(write, forecast.forget)
     compare(*tabs.values())
     expect(numbers).to_have_text(["1 discovered", "2 with updates"])
 

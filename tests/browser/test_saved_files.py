@@ -4,8 +4,8 @@ from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import open_page
+from provd.admin.settings.layers import load_file
 from provd.domain.lifecycle import State
-from provd.settings.layers import load_file
 from provd.wiring import open_parts
 from saved_files import add_examples
 from web.page_lab import host_in

@@ -29,33 +29,36 @@ NEW_HOSTS = ("host install", "host join", "cluster create")
 RESTARTS = ("host update", "host restart", "cluster update", "cluster restart", "cluster schedule set")
 
 CALLERS = {
-    "provd/operations/rebuild.py": REBUILDS,
-    "provd/operations/onboarding/add_machine.py": ("host install",),
-    "provd/operations/onboarding/add_system.py": ("host join",),
-    "provd/operations/create_cluster.py": ("cluster create",),
-    "provd/preflight/replacement/checks.py": ("host replace",),
-    "provd/preflight/running_member.py": (*RESTARTS, "host maintenance"),
-    "provd/preflight/move.py": ("host move",),
-    "provd/operations/decommission.py": ("host remove",),
-    "provd/preflight/preflight.py": (),  # It is `run_checks`.
-    "provd/absence/gate.py": (),  # A running operation waits there.
+    "provd/provisioning/rebuild/start.py": REBUILDS,
+    "provd/provisioning/add/start.py": ("host install",),
+    "provd/provisioning/manual_install/start.py": ("host join",),
+    "provd/provisioning/add/create_cluster.py": ("cluster create",),
+    "provd/recovery/replace/checks.py": ("host replace",),
+    "provd/updates/checks.py": (*RESTARTS, "host maintenance"),
+    "provd/recovery/move/checks.py": ("host move",),
+    "provd/provisioning/remove/start.py": ("host remove",),
+    "provd/provisioning/preflight/run.py": (),  # It is `run_checks`.
+    "provd/cluster/ok_to_stop/gate.py": (),  # A running operation waits there.
 }
 """The modules that call `run_checks` or `conditions.check`, with the commands that print the result."""
 
 INSTALLATIONS = (*REBUILDS, *NEW_HOSTS, "host replace")
 PRINTED_BY = {
-    "provd/absence/": tuple(command for commands in CALLERS.values() for command in commands),
-    "provd/preflight/checks/": INSTALLATIONS,
-    "provd/preflight/move.py": ("host move",),
-    "provd/preflight/facts.py": INSTALLATIONS,
-    "provd/preflight/replacement/": ("host replace",),
-    "provd/preflight/running_member.py": ("host update", "cluster update", "cluster schedule set"),
-    "provd/domain/cluster/sit_out.py": ("preflight", "host rebuild", "host move"),
-    "provd/domain/rescue/plan.py": ("host rescue",),
-    "provd/preflight/rescue/": ("host rescue",),
-    "provd/selftest/": ("selftest",),
+    **dict.fromkeys(
+        ("provd/cluster/ok_to_stop/", "provd/cluster/final_backup/", "provd/cluster/drain/plan.py"),
+        tuple(command for commands in CALLERS.values() for command in commands),
+    ),
+    "provd/provisioning/preflight/checks/": INSTALLATIONS,
+    "provd/recovery/move/checks.py": ("host move",),
+    "provd/provisioning/preflight/facts.py": INSTALLATIONS,
+    **dict.fromkeys(("provd/recovery/replace/", "provd/cluster/dead_node/"), ("host replace",)),
+    "provd/updates/checks.py": ("host update", "cluster update", "cluster schedule set"),
+    "provd/domain/guests/final_backup.py": ("preflight", "host rebuild", "host move"),
+    "provd/domain/recovery/rescue.py": ("host rescue",),
+    "provd/recovery/rescue/": ("host rescue",),
+    "provd/provisioning/selftest/": ("selftest",),
     "provd/cluster/connect/": ("cluster connect",),
-    "provd/recovery/adoption.py": ("recovery restore",),
+    "provd/admin/self_backup/prepare_restore.py": ("recovery restore",),
 }
 """Where advice has bare flags, with all commands that run this code."""
 
@@ -140,7 +143,7 @@ def test_a_flag_in_a_check_exists_on_each_command_that_prints_the_check() -> Non
 
 
 def test_finds_a_flag_that_one_of_the_commands_lacks() -> None:
-    check = Text("provd/preflight/checks/new.py", 1, "Override it (`--force`).")
+    check = Text("provd/provisioning/preflight/checks/new.py", 1, "Override it (`--force`).")
     assert "provd preflight has no --force" in missing_flags(check)
     assert list(missing_flags(check._replace(file="provd/new.py"))) == [
         "--force needs an entry in PRINTED_BY"
@@ -167,7 +170,7 @@ def cli_modules_of(module: str) -> frozenset[str]:
 def test_a_flag_in_a_message_of_a_command_exists_there() -> None:
     def module_of(command: click.Command) -> str:
         callback = command.callback
-        while hasattr(callback, "args"):  # See provd/deprecated/commands.py.
+        while hasattr(callback, "args"):  # See provd/cli/deprecated/commands.py.
             callback = callback.args[0]
         return str(callback.__module__)
 

@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from provd.cli.client import Client, Json
-from provd.cli.members.cluster_status import cluster_status
+from provd.cli.cluster.status import cluster_status
 
 AT = "2026-01-01T00:00:00Z"
 UNREAD: Json = {

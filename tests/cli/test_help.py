@@ -14,7 +14,7 @@ from cli.advice import ROOT, Advice, Text, every_command, problem_of
 from provd.cli.commands import ALIASES, find, provd
 from provd.cli.man_page import render
 from provd.cli.tree.either_order import word_and_host
-from provd.cli.tree.jobs import CLUSTER_JOBS, HOST_JOBS, MAP
+from provd.cli.tree.grouped_help import CLUSTER_JOBS, HOST_JOBS, MAP
 
 
 def help_of(path: str) -> str:
@@ -115,7 +115,7 @@ def test_the_commands_that_look_import_little(words: str, tmp_path: Path) -> Non
         "yaml",
         "nacl",
         "provd.domain.operations",
-        "provd.cli.images",
+        "provd.cli.baremetal.images",
     }
 
 

@@ -7,10 +7,10 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
-from provd.cli import login
-from provd.cli.backup import backup
+from provd.cli.admin import login
+from provd.cli.admin.database_dump import backup
+from provd.cli.admin.self_backup import download
 from provd.cli.errors import Failed
-from provd.cli.onboarding.recovery import download
 
 
 @pytest.mark.parametrize(("command", "mode"), [(download, 0o644), (backup, 0o600)])

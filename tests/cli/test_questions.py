@@ -6,9 +6,9 @@ import click
 import pytest
 
 from provd.cli.client import Json
+from provd.cli.cluster.root_login import with_login
+from provd.cli.confirmation import losses, print_findings
 from provd.cli.errors import Blocked, WrongUse, raise_if_blocked
-from provd.cli.members.confirmation import losses, print_findings
-from provd.cli.onboarding.root_login import with_login
 
 
 def report(hostname: str, size: str, *lost: str) -> Json:

@@ -7,10 +7,10 @@ import cattrs
 import click
 import pytest
 
-from provd.cli.members.rescue import rescue
+from provd.cli.recovery.rescue import rescue
 from provd.domain.checks import impossible
-from provd.domain.rescue.plan import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
-from provd.web.hosts.rescue import rescue_view
+from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
+from provd.web.recovery.rescue import rescue_view
 
 AT = datetime(2026, 5, 1, tzinfo=UTC)
 OFF = "--old-system-is-off"

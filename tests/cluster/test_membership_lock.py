@@ -11,7 +11,6 @@ import trio
 import trio.testing
 from attrs import define, field
 
-from provd.cluster.api.member import LoginRefused
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import NewActivity
 from provd.domain.cluster.cluster import Node
@@ -19,6 +18,7 @@ from provd.domain.errors import ClusterFailed, Reason
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions, Outcome, Stage
+from provd.proxmox.api.client import LoginRefused
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import departures

@@ -10,7 +10,7 @@ from provd.domain.activity import Event
 from provd.web.app import create_app
 from provd.web.http.openapi import Schemas, document
 from provd.web.http.request_security import class_of
-from provd.web.service.metrics import Metrics
+from provd.web.monitoring.metrics import Metrics
 
 
 def declared(parts):

@@ -548,7 +548,7 @@ if __name__ == "__main__":
         later += (update_and_maintenance,)
     if Path("provd/recovery").exists():
         later += (recovery_copy, restart_rollout, dead_member, replacement)
-    if Path("provd/forecast").exists():
+    if any(Path("provd").glob("**/forecast")):
         later += (rescue_and_return, move, addition, manual_replacement, selftest, saved_files, repair)
     if IS_FIRST:  # Its lab waits too briefly for a busy machine.
         sys.modules[open_world.__module__].PATIENCE = SECONDS

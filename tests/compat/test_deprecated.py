@@ -7,11 +7,11 @@ import trio
 from attrs import evolve
 
 from endtoend.command import provd
-from provd.deprecated import fields
+from provd.baremetal.power.wake_on_lan import Lan, build_magic_packet
 from provd.domain.checks import blocked, checks_view, ok, unknown
-from provd.netboot.power.wake_on_lan import Lan, build_magic_packet
 from provd.store import activity
 from provd.web.app import create_app
+from provd.web.deprecated import fields
 from timeouts import TIMEOUT
 from web.page_lab import register
 

@@ -7,7 +7,7 @@ from compat.observed import observe
 from compat.snapshots import FIRST, RELEASES, load, write_state
 from endtoend.command import provd
 from provd.domain.health import Reading
-from provd.store.cluster import node_readings
+from provd.store.monitoring import node_readings
 from web.page_lab import register
 
 CHANGED = {"POST /api/hosts: status 400"}

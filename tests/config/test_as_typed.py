@@ -8,13 +8,13 @@ import pytest
 import yaml
 
 from example_config import EXAMPLES
-from provd.cluster.credentials.files import read_token
 from provd.config.fields import duration, fingerprint
 from provd.config.provisioning import Config, CredentialsSection, read_credential
 from provd.config.server_types import ServerTypesFile
 from provd.config.yaml_file import Document
 from provd.domain.errors import ConfigError
 from provd.domain.text.secrets import Secret
+from provd.proxmox.credentials.files import read_token
 from provd.system.keys import read_master_key
 
 CONFIG = f"""\

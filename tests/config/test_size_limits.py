@@ -3,13 +3,13 @@
 import pytest
 
 from example_config import EXAMPLES
+from provd.baremetal.images.tools import Tools
 from provd.cli.client import Client, login_file
 from provd.cli.errors import WrongUse
 from provd.cli.offline import restore_backup
 from provd.config.provisioning import read_credential
 from provd.config.yaml_file import Document
 from provd.domain.errors import BadImage, ConfigError, StoreError
-from provd.images.tools import Tools
 from provd.system.certificate import server_context
 from provd.system.keys import read_master_key
 

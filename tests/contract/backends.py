@@ -18,9 +18,9 @@ from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
-from provd.cluster.api.logins import Logins
-from provd.cluster.api.member import Member
 from provd.domain.text.secrets import Secret
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.logins import Logins
 from provd.system import ssh
 from provd.system.private_key import parse_private_key
 from timeouts import TIMEOUT

@@ -6,10 +6,10 @@ import trio
 from attrs import frozen
 
 from contract.backends import MARKER, ROOT, Pve
-from provd.cluster.replace.backups import read_backups
-from provd.cluster.replace.remains import read_guests
-from provd.cluster.ssh.shell import shell
 from provd.domain.cluster.cluster import Guest
+from provd.proxmox.read.backups import read_backups
+from provd.proxmox.read.guests import read_guests
+from provd.proxmox.ssh.shell import shell
 from timeouts import TIMEOUT
 
 SIZE = "0.0625"

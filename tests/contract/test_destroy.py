@@ -1,7 +1,7 @@
 """Which volumes end with a guest, or with a line of its configuration."""
 
 from contract.scratch import SIZE
-from provd.cluster.replace.remains import is_running, read_volumes
+from provd.proxmox.read.guests import is_running, read_volumes
 
 
 async def test_a_machine_takes_along_only_the_own_volumes_that_it_names(pve, scratch):

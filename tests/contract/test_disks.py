@@ -2,8 +2,9 @@
 
 import pytest
 
-from provd.cluster.replace.backups import read_backups
-from provd.cluster.replace.remains import (
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.backups import read_backups
+from provd.proxmox.read.guests import (
     is_running,
     read_guests,
     read_mounts,
@@ -11,8 +12,7 @@ from provd.cluster.replace.remains import (
     read_unmounted,
     read_volumes,
 )
-from provd.cluster.status.machine import RUNNING_SYSTEM, describe_command, parse_description
-from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.machine import RUNNING_SYSTEM, describe_command, parse_description
 
 
 async def test_a_node_names_the_disk_of_its_system(pve):

@@ -6,13 +6,13 @@ from attrs import evolve
 from contract.backends import ROOT
 from contract.scratch import SIZE
 from provd.cluster.final_backup import commands
-from provd.cluster.guest_restore.slots import backup_of
-from provd.cluster.replace.backups import read_backups, read_content
-from provd.cluster.replace.remains import is_running
-from provd.cluster.transfer_progress import BACKUP_PROBE, read_progress
-from provd.domain.cluster.sit_out import Sitter
+from provd.cluster.guests.restore import restore
+from provd.cluster.guests.restore_volumes.slots import backup_of
+from provd.cluster.guests.transfer_progress import BACKUP_PROBE, read_progress
 from provd.domain.errors import ClusterFailed
-from provd.operations.guest_tasks.restore import restore
+from provd.domain.guests.final_backup import Sitter
+from provd.proxmox.read.backups import read_backups, read_content
+from provd.proxmox.read.guests import is_running
 
 
 async def through_a_backup(pve, scratch, erased):

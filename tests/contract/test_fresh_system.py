@@ -4,10 +4,10 @@ from functools import partial
 
 from contract.backends import ROOT
 from contract.scratch import SIZE
-from provd.cluster.api.root_shell import read_as_root
-from provd.cluster.ssh.key_removal import find_key_command, remove_key_command
-from provd.cluster.ssh.temporary_key import add_key_command
-from provd.preflight.fresh.system import read_system
+from provd.provisioning.manual_install.system import read_system
+from provd.proxmox.api.root_shell import read_as_root
+from provd.proxmox.ssh.key_removal import find_key_command, remove_key_command
+from provd.proxmox.ssh.temporary_key import add_key_command
 from provd.store.database import now
 from provd.system.keys import KeyPair
 

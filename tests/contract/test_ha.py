@@ -1,11 +1,11 @@
 """What HA does with its services, and when it would reset a node."""
 
 from contract.scratch import SIZE, until
-from provd.cluster.leave.commands import ignore_command, maintenance_command, manage_command
-from provd.cluster.replace.remains import is_running
-from provd.cluster.status.fencing import Fencing, read_fencing
-from provd.cluster.status.survey import survey
-from provd.operations.steps.update.fencing import ARM, DISARM
+from provd.proxmox.commands.leave import ignore_command, maintenance_command, manage_command
+from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.read.guests import is_running
+from provd.proxmox.read.survey import survey
+from provd.updates.steps.fencing import ARM, DISARM
 
 
 async def until_service(pve, sid, is_place, state):

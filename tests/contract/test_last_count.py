@@ -2,8 +2,8 @@
 
 from importlib.resources import files
 
-from provd.cluster.ssh.shell import shell
-from provd.cluster.status.survey import read_cluster
+from provd.proxmox.read.survey import read_cluster
+from provd.proxmox.ssh.shell import shell
 
 COUNT = files("provd.updates").joinpath("restart.sh").read_text() + 'other_votes "$@"'
 

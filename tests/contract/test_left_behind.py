@@ -3,8 +3,8 @@
 from contract.backends import ROOT
 from contract.scratch import SIZE
 from provd.cluster.final_backup.commands import read_left_options
-from provd.cluster.replace.remains import read_logical_sizes, read_storages
 from provd.domain.cluster.temporary_options import TemporaryOption
+from provd.proxmox.read.guests import read_logical_sizes, read_storages
 
 
 async def test_zfs_tells_the_uncompressed_size_of_a_subvolume(pve, scratch):

@@ -1,9 +1,9 @@
 """Where the data of a guest is after a migration."""
 
 from contract.scratch import SIZE
-from provd.cluster.leave.commands import migrate_command
-from provd.cluster.replace.remains import is_running
-from provd.cluster.status.migrations import read_migrations
+from provd.proxmox.commands.leave import migrate_command
+from provd.proxmox.read.guests import is_running
+from provd.proxmox.read.migrations import read_migrations
 
 
 async def test_local_disks_move_and_overwrite_no_volume_of_the_same_name(pve, scratch):

@@ -3,9 +3,9 @@
 import json
 
 from contract.scratch import SIZE, until
-from provd.cluster.replace.backups import read_backups, read_content
-from provd.domain.forecast.result import Cause, GuestForecast, Origin, Reason, VolumeForecast, Way
-from provd.domain.forecast.steps import Exposed, step_for
+from provd.domain.recovery.forecast.result import Cause, GuestForecast, Origin, Reason, VolumeForecast, Way
+from provd.domain.recovery.forecast.steps import Exposed, step_for
+from provd.proxmox.read.backups import read_backups, read_content
 
 
 async def follow(pve, cause, guests, key="scsi0", *, runs=False, **more):

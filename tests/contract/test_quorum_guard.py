@@ -7,12 +7,12 @@ the case lowers the expected votes to two. corosync and `pvecm` are the cluster'
 from contract.backends import ROOT
 from contract.scratch import until
 from contract.test_votes import HA_IDLE_SECONDS, until_spare
-from provd.cluster.leave.commands import expected_command, stop_corosync_command
 from provd.cluster.quorum_guard import guard_command, release_command
-from provd.cluster.ssh.shell import shell
-from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.domain.cluster.quorum import RESET_VOTES
-from provd.operations.steps.update.fencing import ARM, DISARM
+from provd.proxmox.commands.leave import expected_command, stop_corosync_command
+from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.ssh.shell import shell
+from provd.updates.steps.fencing import ARM, DISARM
 
 TWO_NODES = f"{ROOT}/run/provd-contract.conf"
 PID_FILE = f"{ROOT}/run/provd-quorum-guard/pid"

@@ -5,10 +5,10 @@ import json
 import pytest
 
 from contract.scratch import until
-from provd.cluster.leave.commands import maintenance_command
-from provd.cluster.status.fencing import Fencing, read_fencing
-from provd.cluster.status.migrations import Answers, migrations_command, parse_migrations
-from provd.cluster.status.survey import read_ha_services
+from provd.proxmox.commands.leave import maintenance_command
+from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.read.migrations import Answers, migrations_command, parse_migrations
+from provd.proxmox.read.survey import read_ha_services
 
 
 async def test_containers_have_preconditions_since_release_9(each_release, pve, scratch):

@@ -1,10 +1,10 @@
 """When replication overwrites or deletes the copy on another node."""
 
 from contract.scratch import SIZE, until
-from provd.cluster.leave.commands import migrate_command
-from provd.cluster.replace.moves import take_over_command
-from provd.cluster.replace.remains import read_replicas, read_volumes
-from provd.cluster.status.survey import survey
+from provd.cluster.guests.move_config import take_over_command
+from provd.proxmox.commands.leave import migrate_command
+from provd.proxmox.read.guests import read_replicas, read_volumes
+from provd.proxmox.read.survey import survey
 
 
 async def jobs(pve, scratch):

@@ -4,11 +4,11 @@ import pytest
 
 from contract.backends import ROOT
 from contract.scratch import SIZE
-from provd.cluster.guest_restore.commands import progress_command
-from provd.cluster.guest_restore.slots import backup_of
-from provd.cluster.replace.backups import read_backups, read_content, why_unfit
+from provd.cluster.guests.restore import restore, settle
+from provd.cluster.guests.restore_volumes.commands import progress_command
+from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.domain.errors import ClusterFailed
-from provd.operations.guest_tasks.restore import restore, settle
+from provd.proxmox.read.backups import read_backups, read_content, why_unfit
 
 
 async def saved_and_changed(pve, scratch, disks):

@@ -6,9 +6,9 @@ import pytest
 
 from contract.backends import ROOT
 from contract.scratch import SIZE
-from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
-from provd.manual.pages import pages
-from provd.preflight.replacement.detaching import detach_command
+from provd.admin.manual.pages import pages
+from provd.cluster.dead_node.detaching import detach_command
+from provd.domain.guests.recovery_options import GuestRemains, Place, VolumeFate, fate_of
 
 
 def advised_page(kind, lost, kept, at):

@@ -4,10 +4,10 @@ import pytest
 
 from contract.scratch import SIZE
 from contract.test_restore import data, opened
-from provd.cluster.guest_restore.commands import restore_command
-from provd.cluster.guest_restore.recipe import for_single_disks
-from provd.cluster.replace.backups import read_backups
-from provd.operations.guest_tasks.restore import restore
+from provd.cluster.guests.restore import restore
+from provd.cluster.guests.restore_volumes.commands import restore_command
+from provd.cluster.guests.restore_volumes.recipe import for_single_disks
+from provd.proxmox.read.backups import read_backups
 
 
 def single_disks_command(guest, backup, storages):

@@ -5,15 +5,15 @@ from importlib.resources import files
 import pytest
 
 from contract.backends import ROOT
-from provd.cluster.servers.answers import why_silent
-from provd.cluster.ssh.shell import shell
+from provd.cluster.infrastructure_guests.wait import why_silent
 from provd.domain.cluster.cluster import Storage
-from provd.domain.cluster.servers import Role, Server
 from provd.domain.errors import ClusterFailed
-from provd.health.servers.look import read_addresses, read_services
-from provd.preflight import occupants
+from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
+from provd.provisioning.preflight import address_conflicts
+from provd.proxmox.ssh.shell import shell
 
-RESOLVES = files("provd.operations.steps.servers").joinpath("resolves.sh").read_text()
+RESOLVES = files("provd.cluster.infrastructure_guests").joinpath("resolves.sh").read_text()
 SHARE = "/mnt/pve/contract"
 
 
@@ -85,4 +85,9 @@ async def test_a_share_is_found_and_mounted_and_a_dead_mount_is_replaced(pve, sc
 async def test_a_node_finds_nobody_at_a_free_address(pve):
     if not pve.unused_address:
         pytest.skip("the file of the cluster lacks `unused_address`")
-    assert occupants.parse_answer(await pve.nodes[0].output(occupants.ask_command(pve.unused_address))) == []
+    assert (
+        address_conflicts.parse_answer(
+            await pve.nodes[0].output(address_conflicts.ask_command(pve.unused_address))
+        )
+        == []
+    )

@@ -1,8 +1,8 @@
 """The ticket with which provd reads a cluster while it cannot renew its token."""
 
-from provd.cluster.api.member import Member
-from provd.cluster.credentials import commands
-from provd.cluster.status.survey import survey
+from provd.proxmox.api.client import Member
+from provd.proxmox.credentials import commands
+from provd.proxmox.read.survey import survey
 
 
 async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve, scratch):

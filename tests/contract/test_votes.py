@@ -4,18 +4,18 @@ import pytest
 from attrs import evolve
 
 from contract.scratch import until
-from provd.absence.replies import parse_votes, votes_command
-from provd.cluster.join.commands import change_votes_command
-from provd.cluster.leave.commands import expected_command, stop_corosync_command
-from provd.cluster.replace.corosync_key import reload_command
-from provd.cluster.replace.heartbeat import read_heartbeat_age
-from provd.cluster.status.fencing import Fencing, read_fencing
-from provd.cluster.status.survey import survey
+from provd.cluster.dead_node.heartbeat import read_heartbeat_age
+from provd.cluster.ok_to_stop.replies import parse_votes, votes_command
 from provd.domain.cluster.quorum import RESET_VOTES, regain_command
 from provd.domain.errors import ClusterFailed
-from provd.health import pools
-from provd.health.qdevice import parse_qdevice
-from provd.operations.steps.update.fencing import ARM, DISARM
+from provd.monitoring.health import pools
+from provd.monitoring.health.qdevice import parse_qdevice
+from provd.proxmox.commands.join import change_votes_command
+from provd.proxmox.commands.leave import expected_command, stop_corosync_command
+from provd.proxmox.read.fencing import Fencing, read_fencing
+from provd.proxmox.read.survey import survey
+from provd.recovery.replace.corosync_key import reload_command
+from provd.updates.steps.fencing import ARM, DISARM
 
 HA_IDLE_SECONDS = 20 * 60
 """HA keeps its watchdogs for a quarter of an hour after its last service."""

@@ -1,10 +1,10 @@
 """The table of events."""
 
+from provd.baremetal.images.jobs import JobKind, JobState
 from provd.domain.activity import Event
+from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.lifecycle import Fact
-from provd.domain.machines.machine_contacts import Hop
 from provd.domain.operations import Outcome
-from provd.images.jobs import JobKind, JobState
 
 
 def test_every_derived_event_is_in_the_table() -> None:

@@ -3,12 +3,12 @@
 import pytest
 from attrs import evolve
 
+from provd.baremetal.installer.disk_setup import disk_selector
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LUKS, LVM, ZFS, Content, may_have_zfs
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskList, DiskSelection
-from provd.domain.machines.hardware import Disk
-from provd.installer.disk_setup import disk_selector
 
 TANK = Disk(device="/dev/sda", serial="TANK01", size=4 << 40, contents=(Content(ZFS, "tank"),))
 MISSED = Disk(device="/dev/sdb", serial="MISSED01")

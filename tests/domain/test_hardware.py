@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Disk, Hardware, Link, differences
 from provd.domain.hosts import Mac
-from provd.domain.machines.hardware import Disk, Hardware, Link, differences
 
 SAMSUNG = Disk(device="/dev/nvme0n1", model="Samsung SSD 980", serial="S6B0", firmware="3B2QGXA7")
 DATA = Disk(device="/dev/sda", model="ST4000VN006", serial="ZW61")

@@ -3,11 +3,8 @@
 import pytest
 from attrs import evolve
 
-from provd.domain.errors import Invalid
-from provd.domain.hosts import Mac
-from provd.domain.lifecycle import State
-from provd.domain.machines.hardware import Disk, Link
-from provd.domain.machines.identity import (
+from provd.domain.baremetal.hardware import Disk, Link
+from provd.domain.baremetal.identity import (
     HostIdentity,
     Identity,
     Match,
@@ -17,6 +14,9 @@ from provd.domain.machines.identity import (
     real_serials,
     real_uuid,
 )
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.domain.lifecycle import State
 
 UUID = "4c4c4544-0042-3510-8050-b4c04f564433"
 SWAPPED = "44454c4c-4200-1035-8050-b4c04f564433"

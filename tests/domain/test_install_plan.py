@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from install_plan import PLAN
 from provd.domain.errors import Invalid
 from provd.domain.hosts import StaticAddress
-from provd.domain.installation.install_plan import (
+from provd.domain.provisioning.install_plan import (
     check_plan,
     parse_country,
     parse_disk,
@@ -25,7 +25,7 @@ from provd.domain.installation.install_plan import (
     parse_root_password_hash,
     parse_timezone,
 )
-from provd.domain.installation.ssh_keys import parse_ssh_public_key
+from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.secrets import Secret
 
 YESCRYPT = "$y$j9T$U5J89FSHMFqLqsbwt.dqw0$wVLZ5IBZalitd2qvYwn5YdZvWXXYJVdpYiC3OW6Uvd."

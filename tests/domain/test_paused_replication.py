@@ -3,7 +3,7 @@
 import pytest
 
 from provd.domain.cluster.cluster import ReplicationJob
-from provd.domain.rescue.replication import Dataset, PausedJob, PausedReplication, ZfsSnapshot
+from provd.domain.recovery.paused_replication import Dataset, PausedJob, PausedReplication, ZfsSnapshot
 
 
 @pytest.mark.parametrize(

@@ -2,10 +2,10 @@
 
 import pytest
 
+from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.identity import Identity, Match, compare
 from provd.domain.cluster.recognition import MemberMachine, recognize
 from provd.domain.hosts import Mac
-from provd.domain.machines.hardware import Link
-from provd.domain.machines.identity import Identity, Match, compare
 
 BMC = 99
 """The USB network card of a BMC, which has the same address in all servers of a maker."""

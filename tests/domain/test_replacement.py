@@ -5,12 +5,12 @@ from attrs import evolve
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from provd.domain.cluster.replacement import check_cards, propose_cards
+from provd.domain.baremetal.hardware import Disk, Link
 from provd.domain.disks.contents import ZFS, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
-from provd.domain.machines.hardware import Disk, Link
+from provd.domain.recovery.replace import check_cards, propose_cards
 
 
 def mac(number):

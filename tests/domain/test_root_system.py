@@ -4,12 +4,12 @@ from datetime import UTC, datetime
 
 import pytest
 
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.inspection import Inspection
 from provd.domain.disks.contents import Content
-from provd.domain.installation.layout import Layout
-from provd.domain.installation.root_system import RootSystem, choices, propose
-from provd.domain.machines.hardware import Disk
-from provd.domain.machines.identity import Identity
-from provd.domain.machines.inspection import Inspection
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.root_system import RootSystem, choices, propose
 
 EXT4, ZFS = Layout(filesystem="ext4"), Layout(filesystem="zfs", raid="raid0")
 MIRROR, RAIDZ = Layout(filesystem="zfs", raid="raid1"), Layout(filesystem="zfs", raid="raidz-1")

@@ -7,9 +7,9 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.renewal import Expire, Finish, Rebuild, Renewal, Turn, Wait, Window, next_step
-from provd.domain.cluster.schedule import Schedule, Week, Weekday, is_current, keeps_running, next_opening
-from provd.domain.cluster.updates import Outlook, Package, Updates
+from provd.domain.updates.packages import Outlook, Package, Updates
+from provd.domain.updates.rollout import Expire, Finish, Rebuild, Renewal, Turn, Wait, Window, next_step
+from provd.domain.updates.schedule import Schedule, Week, Weekday, is_current, keeps_running, next_opening
 
 BERLIN = ZoneInfo("Europe/Berlin")
 

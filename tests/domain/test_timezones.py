@@ -2,7 +2,7 @@
 
 from zoneinfo import available_timezones
 
-from provd.domain.installation.timezones import TIMEZONE_SINCE, TIMEZONES
+from provd.domain.provisioning.timezones import TIMEZONE_SINCE, TIMEZONES
 
 
 def test_every_zone_exists() -> None:

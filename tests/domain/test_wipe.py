@@ -5,10 +5,10 @@ from datetime import UTC, datetime
 import pytest
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, named
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.machines.hardware import Disk
-from provd.domain.machines.identity import Identity
-from provd.domain.machines.wipe import DiskState, Wipe, WipedDisk, named
 
 AT = datetime(2026, 3, 1, 12, tzinfo=UTC)
 MACHINE = Identity(serials=("G6TN1234",))

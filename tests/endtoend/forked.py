@@ -33,7 +33,7 @@ _context.set_forkserver_preload(
         "provd.cli.serve",
         "provd.cli.commands",
         "provd.cli.wait",
-        "provd.cli.hosts",
+        "provd.cli.hosts.hosts",
         "provd.system.command_http",
         # A process with `before` imports the module of its test.
         "deploy.lab.homelab",

@@ -1,8 +1,8 @@
 """An installer image that can start the live system."""
 
 from deploy.lab.homelab import Lab
+from provd.baremetal.images.library import ImageLibrary
 from provd.config.provisioning import load_config
-from provd.images.library import ImageLibrary
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
 from provd.store.host_changes import Fleet

@@ -7,7 +7,7 @@ from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World
-from provd.domain.installation.layout import Layout
+from provd.domain.provisioning.layout import Layout
 from provd.store import hosts
 from provd.store.database import open_store
 

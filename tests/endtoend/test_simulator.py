@@ -6,7 +6,7 @@ from functools import partial
 import trio
 
 from endtoend.world import open_world
-from provd.cluster.status.monitor import ClusterMonitor
+from provd.cluster.monitor import ClusterMonitor
 from simulator.simulation import Simulation
 
 

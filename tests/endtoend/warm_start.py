@@ -8,12 +8,12 @@ from unittest.mock import MagicMock
 
 from quart import Quart
 
+from provd.baremetal.installer import answer_schema
 from provd.config import yaml_file
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypesFile
-from provd.domain.machines.hardware import Hardware
-from provd.installer import answer_schema
-from provd.store.machines import hardware
+from provd.domain.baremetal.hardware import Hardware
+from provd.store.baremetal import hardware
 from provd.web.app import create_app
 from provd.web.rendering import environment
 from tests.web.shared_routes import SharedRoutes

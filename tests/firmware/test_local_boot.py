@@ -10,7 +10,7 @@ from deploy.lab.vm_guest.packages import default_cache, newer_files
 from deploy.lab.vm_guest.qemu import accelerator
 from deploy.lab.vm_lab.machine import Firmware, firmware_files
 from firmware.vm_labs import TIMEOUT, needs_rack
-from provd.netboot.grub.scripts import start_script
+from provd.baremetal.pxe.grub.scripts import start_script
 
 pytestmark = needs_rack
 

@@ -20,7 +20,7 @@ from deploy.lab.vm_lab.vm_lab import Json, VmLab, write_server_types
 from firmware.vm_labs import messages, needs_rack, running
 from provd.domain.activity import Event
 from provd.domain.lifecycle import Boots, State
-from provd.progress.timeline import MILESTONES
+from provd.operations.progress.timeline import MILESTONES
 
 pytestmark = needs_rack
 

@@ -4,14 +4,14 @@ from collections.abc import Mapping, Sequence
 
 from nodes.node import Node
 from provd.domain.errors import ProfileFailed
-from provd.domain.installation.profile import NO_PROFILE, Profile, Repositories
-from provd.domain.installation.restore import Restore
-from provd.profile import scripts
-from provd.profile.data_disks import import_data_disks
-from provd.profile.restore import actions, compare
-from provd.profile.restore.forecast import Forecast, forecast
-from provd.profile.restore.plan import Plan
-from provd.profile.restore.save import Detail, read_settings
+from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
+from provd.domain.provisioning.restore import Restore
+from provd.host_os import scripts
+from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.restore import actions, compare
+from provd.host_os.restore.data_disks import import_data_disks
+from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.preview import Forecast, forecast
 
 CONNECTED = Profile(repositories=Repositories.NO_SUBSCRIPTION)
 """What `provd cluster connect` proposes for these nodes."""

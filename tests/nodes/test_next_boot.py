@@ -1,10 +1,10 @@
 """The next boot of a node that is a container, with real apt, iproute2 and systemd."""
 
 from nodes.node import needs_nodes, new_node
-from provd.updates import commands
-from provd.updates.boot.checks import check_next_boot
-from provd.updates.boot.facts import read_next_boot
-from provd.updates.replies import parse_updates
+from provd.host_os.apt import commands
+from provd.host_os.apt.replies import parse_updates
+from provd.host_os.next_boot.checks import check_next_boot
+from provd.host_os.next_boot.facts import read_next_boot
 
 pytestmark = needs_nodes
 

@@ -8,14 +8,14 @@ from nodes.node import needs_nodes, new_node
 from nodes.owner import CHANGES
 from nodes.software import NO_SUBSCRIPTION
 from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
-from provd.domain.cluster.update_looks import with_packages
-from provd.domain.cluster.update_results import UpdateResult
-from provd.domain.cluster.updates import Package
-from provd.updates import commands
-from provd.updates.checks import check_updates
-from provd.updates.kernels.pins import advise
-from provd.updates.replies import parse_log, parse_updates
-from provd.updates.result.look import look
+from provd.domain.updates.observations import with_packages
+from provd.domain.updates.packages import Package
+from provd.domain.updates.results import UpdateResult
+from provd.host_os.apt import commands
+from provd.host_os.apt.checks import check_updates
+from provd.host_os.apt.replies import parse_log, parse_updates
+from provd.host_os.kernels.pins import advise
+from provd.updates.result.observe import look
 from timeouts import TIMEOUT
 
 pytestmark = needs_nodes

@@ -13,8 +13,8 @@ from nodes.test_update import customize
 from nodes.test_update import node as node
 from provd.domain.errors import Incomplete, UpdateFailed
 from provd.domain.lifecycle import State
-from provd.operations.steps import versions
-from provd.operations.steps.context import Context
+from provd.host_os.apt import match_versions
+from provd.operations.context import Context
 from provd.store import operations
 from provd.store.database import now
 from web.conftest import parts as parts
@@ -46,7 +46,7 @@ async def match(parts, node, monkeypatch):
         async def read_wanted(_):
             return wanted, []
 
-        monkeypatch.setattr(versions, "_read_wanted", read_wanted)
+        monkeypatch.setattr(match_versions, "_read_wanted", read_wanted)
         services = SimpleNamespace(
             access=SimpleNamespace(creates=lambda _: False),
             keys=SimpleNamespace(expiry=lambda _: now() + key_lasts),
@@ -54,7 +54,7 @@ async def match(parts, node, monkeypatch):
         context = OnNode(
             fleet=parts.fleet, operation=operation, password=None, services=services, machine=node
         )
-        return await versions.MATCH_VERSIONS.do(context)
+        return await match_versions.MATCH_VERSIONS.do(context)
 
     return match
 

@@ -8,8 +8,9 @@ from attrs import frozen
 
 from fake_root import FakeRoot
 from provd.domain.lifecycle import State
-from provd.operations.steps.context import Context
-from provd.store import activity, leftovers, operations
+from provd.operations.context import Context
+from provd.store import activity, operations
+from provd.store import unfinished_steps as leftovers
 from web.page_lab import host_in
 
 

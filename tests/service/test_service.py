@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from images.iso_maker import make_iso
-from provd.doctor.clock import STA_UNSYNC
-from provd.doctor.clock import status as kernel_clock
+from baremetal.images.iso_maker import make_iso
+from provd.admin.doctor.clock import STA_UNSYNC
+from provd.admin.doctor.clock import status as kernel_clock
 from service.container import CHECKOUT_INSIDE, LINK, PYTHON, Container, container, needs_containers
 from service.package import PACKAGE_INSIDE, build_package, proxmox_container
 from timeouts import TIMEOUT

@@ -17,7 +17,7 @@ from attrs import evolve
 from quart import Quart
 
 from provd import daemon
-from provd.settings.layers import load_settings
+from provd.admin.settings.layers import load_settings
 from provd.system import journal
 from web.shared_routes import SharedRoutes
 

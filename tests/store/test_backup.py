@@ -12,7 +12,8 @@ from disk_trouble import locked
 from provd.domain.errors import StoreError
 from provd.domain.hosts import Host, HostOptions, Mac
 from provd.domain.operations import Kind
-from provd.store import activity, auth, hosts, operations
+from provd.store import activity, hosts, operations
+from provd.store.admin import auth
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, migrate, migrations, now, open_store, schema_version

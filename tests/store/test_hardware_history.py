@@ -9,11 +9,11 @@ from pathlib import Path
 
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Hardware
 from provd.domain.hosts import HostId, HostOptions, Mac
-from provd.domain.machines.hardware import Hardware
 from provd.store import hosts
+from provd.store.baremetal import hardware
 from provd.store.database import Db, migrate, migrations, open_store
-from provd.store.machines import hardware
 
 THEN = datetime(2026, 3, 3, 12, tzinfo=UTC)
 BOX = Hardware(identity="x", product="box", installer=(9, 2), links=(), memory_mib=32_000)

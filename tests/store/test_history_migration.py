@@ -4,8 +4,8 @@ import sqlite3
 from contextlib import closing
 from datetime import UTC, datetime
 
-from provd.store.cluster.update_history import history
 from provd.store.database import migrate, migrations, timestamp
+from provd.store.updates.history import history
 from store.test_sentence_migration import insert
 
 

@@ -5,11 +5,11 @@ import sqlite3
 from contextlib import closing
 from pathlib import Path
 
+from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.identity import HostIdentity, Identity
 from provd.domain.hosts import HostId, Mac
-from provd.domain.machines.hardware import Link
-from provd.domain.machines.identity import HostIdentity, Identity
+from provd.store.baremetal import identities
 from provd.store.database import migrate, migrations, open_store
-from provd.store.machines import identities
 
 UUID = "4c4c4544-0042-3510-8050-b4c04f564433"
 MAC = "02:00:00:00:00:01"

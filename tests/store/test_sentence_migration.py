@@ -6,18 +6,18 @@ from contextlib import closing
 
 import pytest
 
-from provd.cluster.status.machine import Machine
-from provd.domain.cluster.versions import Lag
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import CEPH, LUKS, LVM, NOTHING, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.kept import NewSystem
-from provd.domain.machines.hardware import Disk
-from provd.domain.machines.identity import Identity
-from provd.store import hosts, leftovers
-from provd.store.cluster import lags, updates
+from provd.domain.updates.versions import Lag
+from provd.proxmox.read.machine import Machine
+from provd.store import hosts, unfinished_steps
+from provd.store.admin import self_backup
+from provd.store.baremetal import hardware, records
 from provd.store.database import migrate, migrations, now, timestamp
-from provd.store.machines import hardware, records
-from provd.store.recovery import recovery
-from provd.web.operations.system_disks import inspected_disk_view
+from provd.store.updates import pending, version_lags
+from provd.web.provisioning.system_disks import inspected_disk_view
 
 QEMU, SERVER = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1"), Lag("qemu-server", "9.0.1", "9.1.10")
 OF_QEMU, OF_SERVER = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1", "qemu-server 9.0.1 instead of 9.1.10"
@@ -50,10 +50,10 @@ def db():
 )
 def test_guests_that_have_to_start(db, message, owed):
     insert(db, "leftovers", host_id=1, step="start_guests", message=message, failure="Guest 7 failed: 8, 9.")
-    before = leftovers.of(db, 1)
+    before = unfinished_steps.of(db, 1)
     migrate(db, migrations())
-    assert leftovers.owed_guests(db, 1, "start_guests") == owed
-    assert leftovers.of(db, 1) == before
+    assert unfinished_steps.owed_guests(db, 1, "start_guests") == owed
+    assert unfinished_steps.of(db, 1) == before
 
 
 @pytest.mark.parametrize("is_dismissed", [True, False])
@@ -72,17 +72,17 @@ def test_consent_to_older_packages(db, outcome, detail, named, is_dismissed):
     if not is_dismissed:
         insert(db, "leftovers", host_id=1, step="match_versions")
     migrate(db, migrations())
-    assert lags.accepted(db, 1, None) == (named if is_dismissed else set())
-    leftovers.dismiss(db, 1, "match_versions")
-    assert lags.accepted(db, 1, 1) == named
-    assert not lags.accepted(db, 1, 2)
+    assert version_lags.accepted(db, 1, None) == (named if is_dismissed else set())
+    unfinished_steps.dismiss(db, 1, "match_versions")
+    assert version_lags.accepted(db, 1, 1) == named
+    assert not version_lags.accepted(db, 1, 2)
 
 
 def test_places_of_copies(db):
     for name, problem in {"a": "", "b": "it is offline", "c": "it is full"}.items():
         insert(db, "copy_places", name=name, kind="node", is_elsewhere=1, problem=problem)
     migrate(db, migrations())
-    found = [(one.is_offline, one.has_failed) for one in recovery.places(db)]
+    found = [(one.is_offline, one.has_failed) for one in self_backup.places(db)]
     assert found == [(False, False), (True, False), (False, True)]
 
 
@@ -134,7 +134,7 @@ def test_an_update_that_the_schedule_has_started(db, by, is_scheduled):
     db.execute("UPDATE operations SET started_by = ?", (by,))
     insert(db, "updates", operation_id=1, may_restart=1)
     migrate(db, migrations())
-    assert updates.progress(db, 1).is_scheduled is is_scheduled
+    assert pending.progress(db, 1).is_scheduled is is_scheduled
 
 
 @pytest.mark.parametrize(("ip", "is_used"), [("192.0.2.13", True), ("192.0.2.1", False), (None, False)])

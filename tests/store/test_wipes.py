@@ -5,14 +5,14 @@ from pathlib import Path
 
 from attrs import evolve
 
+from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.identity import Identity
+from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk
 from provd.domain.hosts import HostOptions, Mac
-from provd.domain.machines.hardware import Link
-from provd.domain.machines.identity import Identity
-from provd.domain.machines.wipe import DiskState, Wipe, WipedDisk
 from provd.domain.operations import Kind
 from provd.store import hosts, operations
+from provd.store.baremetal import wipes
 from provd.store.database import open_store
-from provd.store.machines import wipes
 
 AT = datetime(2026, 3, 1, 12, tzinfo=UTC)
 MAC = Mac("02:00:00:00:00:01")

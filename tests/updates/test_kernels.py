@@ -6,18 +6,19 @@ from attrs import evolve
 from deploy.lab.machine import kernels
 from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
-from preflight.test_checks import GOOD
-from provd.domain.cluster.kernels import Kernel, Pin
-from provd.domain.cluster.updates import Package, Space, UpdateReport, Updates
+from host_os.apt.test_apt import node as node
+from host_os.apt.test_apt import read
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
-from provd.health.concerns import Unseen
-from provd.health.kernels import of_kernels, of_old_kernels, of_pin
-from provd.store.cluster import node_readings, updates
+from provd.domain.updates.kernels import Kernel, Pin
+from provd.domain.updates.packages import Package, Space, UpdateReport, Updates
+from provd.host_os.kernels.pins import check_unpin
+from provd.monitoring.health.alerts import Unseen
 from provd.store.database import now
-from provd.updates.kernels.pins import check_unpin
-from updates.test_apt import node as node
-from updates.test_apt import read
+from provd.store.monitoring import node_readings
+from provd.store.updates import pending as updates
+from provd.updates.kernel_alerts import of_kernels, of_old_kernels, of_pin
+from provisioning.preflight.test_checks import GOOD
 from web.conftest import parts as parts
 from web.page_lab import get, host_in, html
 

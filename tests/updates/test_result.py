@@ -8,9 +8,9 @@ from attrs import evolve
 from deploy.lab.machine import packages
 from fake_root import FakeRoot
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.update_looks import Looks, interrupted, with_packages
-from provd.domain.cluster.update_results import UpdateResult
-from provd.updates.result.look import look
+from provd.domain.updates.observations import Looks, interrupted, with_packages
+from provd.domain.updates.results import UpdateResult
+from provd.updates.result.observe import look
 
 INDEX = "var/log/pve/tasks/index"
 GUEST = Guest(vmid=100, kind="qemu", node="pve1", name="files", status="running")

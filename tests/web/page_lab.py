@@ -7,14 +7,14 @@ from pathlib import Path
 
 from quart import Response
 
-from provd.cluster.status.monitor import ClusterSnapshot
+from provd.cluster.monitor import ClusterSnapshot
 from provd.domain.activity import Level, NewActivity
 from provd.domain.cluster.cluster import Cluster, Node, Survey
 from provd.domain.errors import Reason
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.web.app import create_app

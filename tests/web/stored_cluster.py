@@ -9,23 +9,26 @@ from pathlib import Path
 
 from attrs import evolve
 
-from provd.cluster.credentials.api_token import ApiToken
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.residents import follow
-from provd.domain.cluster.updates import Package, UpdateReport, Updates
-from provd.domain.forecast.result import Cause, NodeForecast, Origin, Reason
+from provd.domain.guests.last_guests import follow
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import Fact
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
+from provd.domain.recovery.forecast.result import Cause, NodeForecast, Origin, Reason
 from provd.domain.text.secrets import Secret
+from provd.domain.updates.packages import Package, UpdateReport, Updates
+from provd.proxmox.credentials.api_token import ApiToken
 from provd.store import hosts, operations
-from provd.store.cluster import forecasts, known_guests, node_history, node_readings, updates
-from provd.store.cluster.node_history import Presence, Span
 from provd.store.database import now
+from provd.store.guests import known_guests
 from provd.store.host_changes import Change
+from provd.store.monitoring import node_history, node_readings
+from provd.store.monitoring.node_history import Presence, Span
+from provd.store.recovery import forecast
+from provd.store.updates import pending
 from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import HASH, TYPES, register, snapshot_of
@@ -127,7 +130,7 @@ async def add_nodes(parts: Parts, answers: Sequence[Updates | str | None], days_
             hosts.set_address(db, host.id, ip_address("127.0.0.1"), "")
             if answer is not None:
                 report = UpdateReport(at=change.at - timedelta(days_ago), updates=answer)
-                updates.put_report(db, host.id, report)
+                pending.put_report(db, host.id, report)
 
     await parts.fleet.change(write)
     return registered
@@ -146,7 +149,7 @@ async def _fill(parts: Parts, nodes: int) -> None:
                 at = change.at - timedelta(days=days, minutes=-8 * host.id)
                 update = operations.open_(db, host, Kind.UPDATE, "the schedule", at)
                 operations.close(db, update.id, Outcome.DONE, UNEXPLAINED, at + timedelta(minutes=7))
-        forecasts.replace_all(db, [_forecast(one.hostname, guests_of(nodes)) for one in registered])
+        forecast.replace_all(db, [_forecast(one.hostname, guests_of(nodes)) for one in registered])
 
     await parts.fleet.change(write)
     await see(parts)

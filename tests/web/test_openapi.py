@@ -23,13 +23,13 @@ from schemathesis.specs.openapi.checks import (
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
 from provd.store import operations
+from provd.web.admin.api_docs import write
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http import server
 from provd.web.http.endpoints import endpoint, routes_of
 from provd.web.http.openapi import document
 from provd.web.http.request_security import Body
-from provd.web.service.api_docs import write
 from web.page_lab import EVIL, Page, get, host_in, html, sighted
 
 EXAMPLES = 5

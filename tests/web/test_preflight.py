@@ -10,7 +10,6 @@ import pytest
 import trio
 from attrs import define
 
-from cluster.served_cluster import NET, PASSWORD, served_cluster
 from deploy.lab.cluster import Cluster
 from deploy.lab.cluster.api_node import default_mac
 from deploy.lab.cluster.state import Guest
@@ -20,17 +19,18 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.hosts import Host, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.operations.registration import HostDefinition
-from provd.preflight.collect import Preflight
-from provd.preflight.member_reader import MemberReader
-from provd.preflight.preflight import run_checks
-from provd.preflight.restoration import RestorationReader
+from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.node_reader import MemberReader
+from provd.provisioning.preflight.restore_facts import RestorationReader
+from provd.provisioning.preflight.run import run_checks
 from provd.store import activity, operations
 from provd.store.cluster import departures
 from provd.store.database import now
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
+from proxmox.served_cluster import NET, PASSWORD, served_cluster
 from web.page_lab import register
 
 CONFIG = """
@@ -276,7 +276,7 @@ async def test_errors_name_the_field(lab: World, query: str, body: dict[str, Any
 
 async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """Its facts are unknown. The other checks are complete."""
-    monkeypatch.setattr("provd.preflight.collect.ASK_SECONDS", 0.1)
+    monkeypatch.setattr("provd.provisioning.preflight.collect.ASK_SECONDS", 0.1)
     host, parts = await lab.register("pve9"), lab.parts
 
     async def hangs(

@@ -9,7 +9,7 @@ import pytest
 from provd.domain.activity import Level
 from provd.domain.checks import ok
 from provd.domain.lifecycle import State
-from provd.preflight.view import preflight_check_view
+from provd.provisioning.preflight.view import preflight_check_view
 from provd.store import activity
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts

@@ -8,11 +8,11 @@ import pytest
 import trio
 
 from example_config import example_config
+from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Host, Mac
 from provd.domain.lifecycle import State
-from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.domain.operations import Kind
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts

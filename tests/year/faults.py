@@ -4,12 +4,12 @@ from contextlib import asynccontextmanager
 from functools import partial
 
 from deploy.lab.machine.packages import OFFER, lose_subscription
-from provd.cluster.status.machine import describe_command
-from provd.health import pools
-from provd.operations.steps.restore import COMPARE
-from provd.recovery.nodes import DIRECTORY
-from provd.store import leftovers
-from provd.store.cluster import snapshots
+from provd.admin.self_backup.nodes import DIRECTORY
+from provd.monitoring.health import pools
+from provd.provisioning.rebuild.steps.restore import COMPARE
+from provd.proxmox.read.machine import describe_command
+from provd.store import unfinished_steps
+from provd.store.host_os import config_backup
 from year.oracle import COPIES, NODE, POOLS, SETTINGS, UPDATES, Gap
 
 COMMANDS = {
@@ -48,8 +48,8 @@ async def unfinished_step(home, node):
     host_id = home.host_ids[node.name]
 
     def leave(change):
-        leftovers.put(change.db, host_id, COMPARE.name, "a restored file differs")
-        snapshots.pin(change.db, host_id, snapshots.latest(change.db, host_id).id)
+        unfinished_steps.put(change.db, host_id, COMPARE.name, "a restored file differs")
+        config_backup.pin(change.db, host_id, config_backup.latest(change.db, host_id).id)
 
     await home.parts.fleet.change(leave)
     yield None

@@ -15,11 +15,12 @@ from deploy.lab import homelab
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import ALL_MEMBERS
-from provd.profile.restore.archive import Entry
-from provd.profile.saved import trees
-from provd.store import archives, operations
-from provd.store.content import Writer
+from provd.host_os.config_backup import trees
+from provd.host_os.config_backup.tar import Entry
+from provd.store import operations
 from provd.store.database import now
+from provd.store.host_os import archives
+from provd.store.host_os.content import Writer
 from simulator.clock import START
 from simulator.daemon import SimulatedDaemon
 from year.clock import HOUR, Clock

@@ -8,7 +8,7 @@ from traceback import walk_stack
 from typing import NamedTuple
 
 from deploy.lab.machine.packages import OFFER
-from provd.recovery.nodes import DIRECTORY
+from provd.admin.self_backup.nodes import DIRECTORY
 from simulator.clock import START
 from year.clock import DAY
 from year.home import STRIDE, is_in_window

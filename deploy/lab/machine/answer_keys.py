@@ -12,8 +12,8 @@ from attrs import frozen
 
 from deploy.lab.machine.errors import InstallerRefused
 from provd.domain.hosts import IPAddress, IPInterface
-from provd.domain.installation.install_plan import COUNTRIES, KEYBOARDS
-from provd.domain.installation.timezones import TIMEZONES
+from provd.domain.provisioning.install_plan import COUNTRIES, KEYBOARDS
+from provd.domain.provisioning.timezones import TIMEZONES
 
 Version = tuple[int, int, int]
 

@@ -33,7 +33,7 @@ from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.hardware import Disk, Hardware, Nic
 from deploy.lab.machine.udev_filters import first_match
 from provd.domain.hosts import IPAddress, IPInterface
-from provd.domain.installation.timezones import TIMEZONE_SINCE
+from provd.domain.provisioning.timezones import TIMEZONE_SINCE
 
 
 @frozen(kw_only=True)

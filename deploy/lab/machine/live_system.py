@@ -1,4 +1,4 @@
-"""Simulates the tasks of provd's live system (provd/live_system/guest/tasks)."""
+"""Simulates the tasks of provd's live system (provd/baremetal/live_system/guest/tasks)."""
 
 import json
 import re

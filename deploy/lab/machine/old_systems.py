@@ -18,7 +18,7 @@ class OldSystems:
         return [file.parent for file in self.directory.glob("*/name") if file.read_text() == name]
 
     def labels(self, slot: str) -> list[str]:
-        """As provd/live_system/guest/zfs-label.sh prints them."""
+        """As provd/baremetal/live_system/guest/zfs-label.sh prints them."""
         if (disk := self.directory / slot) not in self._named("rpool"):
             return []
         needs = _needs(disk)

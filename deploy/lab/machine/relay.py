@@ -1,4 +1,4 @@
-"""Simulates the installer's files, and the relay that sends them (provd/live_system/guest/relay.sh)."""
+"""Simulates the installer's files, and the relay that sends them (relay.sh of the live system)."""
 
 import json
 from collections.abc import Mapping

@@ -6,10 +6,10 @@ from urllib.parse import urlsplit
 
 import trio
 
-from provd.cluster.api.member import CertificateChanged, check_certificate
 from provd.config.fields import machine_address
 from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.hosts import IPAddress
+from provd.proxmox.api.client import CertificateChanged, check_certificate
 
 SECONDS = 15.0
 NO_CERTIFICATE = "00" * 32

@@ -11,19 +11,19 @@ from contextlib import suppress
 import trio
 from attrs import define, frozen
 
-from provd.cluster.api.member import Member
-from provd.cluster.api.root_shell import run_as_root
 from provd.cluster.connect.revoke import key_remains, user_remains
 from provd.cluster.connect.single_node import ClusterOfOne
 from provd.cluster.connect.ssh_ports import other_ports
-from provd.cluster.credentials import commands
-from provd.cluster.credentials.api_token import ApiToken
-from provd.cluster.credentials.own_token import create_token
-from provd.cluster.ssh.key_removal import remove_key_command
 from provd.config.provisioning import SshSection
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.root_shell import run_as_root
+from provd.proxmox.credentials import commands
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.proxmox.credentials.own_token import create_token
+from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.system.keys import KeyPair
 from provd.system.ssh import connect
 

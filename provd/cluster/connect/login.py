@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterable
 from urllib.parse import unquote
 
-from provd.cluster.api.member import CertificateChanged, Member, Ticket
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
+from provd.proxmox.api.client import CertificateChanged, Member, Ticket
 
 KINDS = {
     "totp": ("the code of your authenticator app", r"[0-9]{6,8}"),

@@ -5,14 +5,14 @@ from contextlib import asynccontextmanager
 
 from attrs import frozen
 
-from provd.cluster.api.member import LoginRefused, Member
-from provd.cluster.credentials import commands
-from provd.cluster.credentials.api_token import ApiToken
-from provd.cluster.ssh.key_removal import remove_key_command
-from provd.cluster.ssh.member_keys import MemberKeys
 from provd.config.provisioning import SshSection
 from provd.domain.errors import ClusterFailed
-from provd.store.cluster.members import RememberedMember
+from provd.proxmox.api.client import LoginRefused, Member
+from provd.proxmox.credentials import commands
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.key_removal import remove_key_command
+from provd.store.cluster.nodes import RememberedMember
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 from provd.system.ssh import AuthRefused, Session, connect

@@ -5,10 +5,10 @@ from importlib.resources import files
 import trio
 from attrs import frozen
 
-from provd.cluster.api.member import ClusterStatus, Member
-from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ClusterFailed, Conflict, NeedsAnswer
 from provd.domain.hosts import IPAddress
+from provd.proxmox.api.client import ClusterStatus, Member
+from provd.proxmox.ssh.shell import shell
 from provd.system.polling import Pauses
 from provd.system.ssh import Session
 

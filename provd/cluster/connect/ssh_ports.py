@@ -3,9 +3,9 @@
 import re
 from importlib.resources import files
 
-from provd.cluster.api.member import Member
-from provd.cluster.api.root_shell import run_as_root
-from provd.cluster.ssh.shell import shell
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.root_shell import run_as_root
+from provd.proxmox.ssh.shell import shell
 
 COMMAND = shell(files(__package__).joinpath("ssh_ports.sh").read_text())
 MOST_PORTS = 3

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 
 from attrs import frozen
 
-from provd.cluster.credentials.api_token import ApiToken
-from provd.cluster.credentials.commands import ADD_KEY, TOKEN_ID, TOKENS, parse_token
-from provd.cluster.ssh.shell import shell
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.proxmox.credentials.commands import ADD_KEY, TOKEN_ID, TOKENS, parse_token
+from provd.proxmox.ssh.shell import shell
 from provd.system.keys import KeyPair
 
 USER = "provd@pve"

@@ -8,17 +8,17 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from attrs import frozen
 
-from provd.cluster.access import ClusterAccess
-from provd.cluster.changes import ClusterAdmin
 from provd.cluster.create.commands import NewCluster, create_command, parse_created
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.operation_context import OperationContext
-from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.host import HostSsh
 from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses

@@ -1,1 +1,1 @@
-"""The last backup of a guest before the disks of its node are erased."""
+"""Whether guests can sit out the installation of their node, and where their backups go."""

@@ -7,16 +7,16 @@ from importlib.resources import files
 
 from attrs import frozen
 
-from provd.cluster.api.responses import parse, rows
-from provd.cluster.leave.guests import SHUTDOWN_SECONDS
-from provd.cluster.replace import backups
-from provd.cluster.replace.remains import Run, StoredGuest, output_of
-from provd.cluster.ssh.shell import shell
-from provd.cluster.status.guest_config import is_true
-from provd.domain.cluster.sit_out import Sitter
+from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed
+from provd.domain.guests.final_backup import Sitter
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.responses import parse, rows
+from provd.proxmox.read import backups
+from provd.proxmox.read.guest_config import is_true
+from provd.proxmox.read.guests import Run, StoredGuest, output_of
+from provd.proxmox.ssh.shell import shell
 
 _SCRIPT = files(__package__).joinpath("guest.sh").read_text()
 _GET = 'timeout 60 pvesh get "$@" --output-format json'

@@ -8,16 +8,16 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from ipaddress import ip_interface
 
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.replace.remains import output_of
-from provd.cluster.ssh.shell import shell
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.links import link_names, literal
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
-from provd.domain.installation.network import IPInterface
+from provd.domain.provisioning.network import IPInterface
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read.guests import output_of
+from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Session
 
 # The result is one line, because the web shell returns only the last one.

@@ -14,16 +14,11 @@ from functools import partial
 
 import trio
 
-from provd.cluster.api.member import CertificateChanged, CorosyncFiles, LoginRefused
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.join import commands
 from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
 from provd.cluster.join.rules import fit_links, joining_votes, leftovers, membership_problem, obstacle
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.operation_context import OperationContext
 from provd.cluster.quorum_guard import guard_quorum, release_guard
-from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.links import HostAddress, host_addresses
@@ -31,6 +26,11 @@ from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.api.client import CertificateChanged, CorosyncFiles, LoginRefused
+from provd.proxmox.commands import join as commands
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.host import HostSsh
 from provd.store import activity
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses

@@ -3,9 +3,9 @@
 from collections.abc import Collection, Mapping, Sequence
 
 from provd.domain.cluster.cluster import Cluster, Node
+from provd.domain.cluster.config_backup import Membership
 from provd.domain.cluster.links import HostAddress, assign, corosync_links, literal
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
-from provd.domain.cluster.snapshot import Membership
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
 

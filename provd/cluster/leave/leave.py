@@ -15,15 +15,15 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 import trio
 
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.leave import commands as leave_commands
 from provd.cluster.leave.remove_node import remove_node
 from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.operation_context import OperationContext
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
 from provd.domain.operations import Stage
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.commands import leave as leave_commands
+from provd.proxmox.context import OperationContext
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses

@@ -7,17 +7,17 @@ lists the node.
 
 import trio
 
-from provd.cluster.api.member import LoginRefused
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.leave import commands as leave_commands
-from provd.cluster.operation_context import OperationContext
 from provd.cluster.quorum_guard import guard_quorum
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.quorum import quorum_without
 from provd.domain.errors import ClusterFailed
-from provd.domain.installation.restore import Restore
 from provd.domain.operations import BUILDS, Kind
+from provd.domain.provisioning.restore import Restore
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.api.client import LoginRefused
+from provd.proxmox.commands import leave as leave_commands
+from provd.proxmox.context import OperationContext
 from provd.system.polling import Pauses
 from provd.system.ssh import Session
 

@@ -8,11 +8,11 @@ from typing import Self
 
 from attrs import Factory, evolve, field, frozen
 
-from provd.cluster.servers.uses import FILE_SERVER, server_of
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Storage
-from provd.domain.cluster.servers import Servers, Service
 from provd.domain.disks.contents import Content
-from provd.domain.machines.hardware import Disk
+from provd.domain.guests.infrastructure_guests import Servers, Service
+from provd.proxmox.read.services import FILE_SERVER, server_of
 
 SYSTEM_MOUNTS = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
 """A new system has its own file systems for these."""

@@ -9,14 +9,14 @@ from collections.abc import Collection
 
 from attrs import evolve, frozen
 
-from provd.cluster.servers.uses import of_storage
 from provd.cluster.storage.layout import SYSTEM_MOUNTS, ClusterLayout, NodeLayout
 from provd.domain.cluster.cluster import Storage
-from provd.domain.cluster.servers import Role, Service
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, content
 from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.names import whole_disk
 from provd.domain.disks.recognition import is_called
+from provd.domain.guests.infrastructure_guests import Role, Service
+from provd.proxmox.read.services import of_storage
 
 MOST_HOPS = 3
 """A node can pass on the share of another server. After so many nodes, provd assumes a loop."""

@@ -12,10 +12,10 @@ from types import MappingProxyType
 
 from attrs import evolve, field, frozen
 
-from provd.domain.cluster.servers import Servers
+from provd.domain.baremetal.processors import Processor
 from provd.domain.errors import Invalid
+from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.hosts import IPAddress
-from provd.domain.machines.processors import Processor
 from provd.domain.text.wording import guest_label
 
 

@@ -11,7 +11,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.hosts import IPAddress
-from provd.domain.installation.network import IPInterface
+from provd.domain.provisioning.network import IPInterface
 
 
 @frozen(kw_only=True)

@@ -6,9 +6,9 @@ from types import MappingProxyType
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.baremetal.identity import Identity, Match, compare
 from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.hosts import Mac
-from provd.domain.machines.identity import Identity, Match, compare
 
 
 @frozen(kw_only=True)

@@ -8,11 +8,11 @@ from collections.abc import Iterator, Sequence
 
 from attrs import frozen
 
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, NOTHING, ZFS, Content, content
 from provd.domain.disks.pool_member import ROOT_POOL, PoolMember
-from provd.domain.installation.install_plan import InstallPlan
-from provd.domain.installation.products import Product
-from provd.domain.machines.hardware import Disk
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.products import Product
 
 _POOL = content(ZFS, ROOT_POOL)
 _SYSTEM_VOLUMES = {_POOL, *(content(LVM, product) for product in Product)}

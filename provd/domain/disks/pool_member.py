@@ -30,7 +30,7 @@ class PoolMember:
 
     @classmethod
     def parse(cls, text: str) -> "PoolMember":
-        """Reads a line of `pool_member` in provd/live_system/guest/zfs-label.sh."""
+        """Reads a line of `pool_member` in provd/baremetal/live_system/guest/zfs-label.sh."""
         if _DETACHED.fullmatch(text):
             return cls(detached=True)
         if (found := _LABEL.fullmatch(text)) is None:

@@ -3,9 +3,9 @@
 import re
 from collections.abc import Sequence
 
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.names import BY_ID, Form, form_of, parse_disk
 from provd.domain.errors import Invalid
-from provd.domain.machines.hardware import Disk
 
 _PLACEHOLDER = re.compile(r"0*|f+|0?1234567(8(90?(a|ab|abc|abcd|abcde|abcdef)?)?)?|unknown|none")
 

@@ -3,10 +3,10 @@
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.names import SYSTEM_DISK, Form, family, form_of, is_card
 from provd.domain.disks.recognition import is_called
 from provd.domain.errors import CannotInstall
-from provd.domain.machines.hardware import Disk
 
 
 class UnclearDisk(CannotInstall):

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import in_words
 from provd.domain.disks.kept import NewSystem, Obstacle
 from provd.domain.disks.names import Form, form_of, is_card
@@ -18,7 +19,6 @@ from provd.domain.disks.resolution import (
     resolve,
 )
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.machines.hardware import Disk
 
 DECISION_SECONDS = 4 * 3600.0
 """How much longer the installer is offered once provd has asked which disk to erase."""

@@ -7,8 +7,9 @@ from attrs import asdict
 from provd.domain.cluster.baseline import Baseline
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.store import hosts
-from provd.store.cluster import known_guests, members
+from provd.store.cluster import nodes
 from provd.store.database import Db
+from provd.store.guests import known_guests
 
 _TURN = "host_id = ? AND renewal_id = (SELECT max(id) FROM renewals)"
 
@@ -40,7 +41,7 @@ def of_turn(db: Db, host_id: HostId) -> Baseline:
 
 def _present(db: Db, host: Host) -> str:
     """The checks have just read the cluster, so provd's memory of it is current."""
-    member = next((one for one in members.everyone(db) if one.name.lower() == host.hostname), None)
+    member = next((one for one in nodes.everyone(db) if one.name.lower() == host.hostname), None)
     if member is None:
         return "{}"
     baseline = Baseline(

@@ -5,9 +5,9 @@ from datetime import datetime
 from provd.domain.activity import Event
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
-from provd.store import hosts, leftovers, steps
-from provd.store.cluster import moves
+from provd.store import hosts, steps, unfinished_steps
 from provd.store.database import Db, timestamp
+from provd.store.recovery import move
 
 START, END, CONFIRM = "start_maintenance", "end_maintenance", "confirm_empty"
 """The names of steps."""
@@ -15,8 +15,8 @@ START, END, CONFIRM = "start_maintenance", "end_maintenance", "confirm_empty"
 
 def is_on(db: Db, host_id: HostId) -> bool:
     """Whether an operator has put the host into maintenance. Only an operator ends it."""
-    owed = leftovers.steps(db, host_id)
-    if moves.WAITS in owed:
+    owed = unfinished_steps.steps(db, host_id)
+    if move.WAITS in owed:
         return waits_for_hardware(db, host_id)
     return END in owed and CONFIRM in steps.done_since(db, host_id, START)
 
@@ -24,7 +24,7 @@ def is_on(db: Db, host_id: HostId) -> bool:
 def waits_for_hardware(db: Db, host_id: HostId) -> bool:
     """A prepared move is a maintenance, until a replacement takes the host."""
     states = (State.READY, State.REGISTERED)
-    return moves.WAITS in leftovers.steps(db, host_id) and hosts.get(db, host_id).state in states
+    return move.WAITS in unfinished_steps.steps(db, host_id) and hosts.get(db, host_id).state in states
 
 
 def closed(db: Db) -> frozenset[str]:
@@ -36,7 +36,7 @@ def closed(db: Db) -> frozenset[str]:
 def may_be_off(db: Db) -> frozenset[str]:
     """The members that an operator can switch off at any time."""
     query = "SELECT id, hostname FROM leftovers JOIN hosts ON id = host_id WHERE step IN (?, ?)"
-    rows = db.execute(query, (END, moves.WAITS))
+    rows = db.execute(query, (END, move.WAITS))
     return frozenset(row["hostname"] for row in rows.fetchall() if is_on(db, row["id"]))
 
 

@@ -4,9 +4,9 @@ import json
 
 from attrs import asdict
 
-from provd.domain.rescue.replication import PausedReplication
+from provd.domain.recovery.paused_replication import PausedReplication
+from provd.store.baremetal.hardware import PARSER
 from provd.store.database import Db
-from provd.store.machines.hardware import PARSER
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:

@@ -3,11 +3,11 @@
 import json
 from collections.abc import Iterable
 
-from provd.domain.cluster.sit_out import SitOut
+from provd.domain.guests.final_backup import SitOut
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Safeguards
+from provd.store.baremetal import hardware
 from provd.store.database import Db
-from provd.store.machines import hardware
 
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:

@@ -4,9 +4,10 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.health import Contact
 from provd.domain.operations import Kind, Operation, Stage
 from provd.store import activity, operations
-from provd.store.cluster import departures, guest_tasks
+from provd.store.baremetal import manual_installs
+from provd.store.cluster import departures
 from provd.store.database import Db
-from provd.store.machines import hand_installed
+from provd.store.guests import guest_orders
 
 
 def new_record(operation: Operation) -> NewActivity:
@@ -34,14 +35,14 @@ def watched(db: Db) -> list[tuple[Operation, tuple[Contact, ...]]]:
 
 def _needs_node_off(db: Db, operation: Operation) -> bool:
     if operation.kind is Kind.GUESTS:
-        orders = guest_tasks.orders(db, operation.id)
+        orders = guest_orders.orders(db, operation.id)
         return orders.old_system_is_off or any(order.target for order in orders.guests)
     departure = departures.of(db, operation.id) if operation.kind is Kind.REPLACE else None
     return departure is not None and departure.stage is not Stage.LEFT
 
 
 def _disproving_contacts(db: Db, operation: Operation) -> tuple[Contact, ...]:
-    successor = hand_installed.of(db, operation.id)
+    successor = manual_installs.of(db, operation.id)
     if successor is not None and successor.is_resumed:  # It can have the node's address and certificate.
         return (Contact.ONLINE,)
     return Contact.ONLINE, Contact.CUT_OFF

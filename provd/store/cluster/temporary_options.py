@@ -6,7 +6,7 @@ from attrs import astuple
 
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.hosts import HostId
-from provd.store import leftovers
+from provd.store import unfinished_steps
 from provd.store.database import Db
 
 
@@ -23,7 +23,7 @@ def add(db: Db, host_id: HostId, vmid: int, options: Iterable[TemporaryOption]) 
     db.executemany("INSERT OR IGNORE INTO temporary_options VALUES (?, ?, ?, ?, ?)", rows)
     names = " and ".join(map(str, by_guest(db)[vmid]))
     message = f"Guest {vmid} may still have {names}. provd undoes that as soon as it can change the guest."
-    leftovers.put(db, host_id, _step(vmid), message)
+    unfinished_steps.put(db, host_id, _step(vmid), message)
 
 
 def forget(db: Db, vmid: int) -> None:

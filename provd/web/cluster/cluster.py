@@ -5,17 +5,16 @@ from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, abort, g
 
-from provd.cluster.status.monitor import SnapshotView, snapshot_view
+from provd.cluster.monitor import SnapshotView, snapshot_view
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
-from provd.operations.create_cluster import ClusterRequest
+from provd.provisioning.add.create_cluster import ClusterRequest
 from provd.store import hosts
 from provd.store.cluster import maintenance
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
-from provd.web.cluster.renewal import renewal_view
-from provd.web.cluster.servers import servers_context
+from provd.web.cluster.infrastructure_guests import servers_context
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
@@ -23,6 +22,7 @@ from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import HostView, OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
+from provd.web.updates.rollout import renewal_view
 
 MOST_HOSTS = 100
 """In the form that creates a cluster."""

@@ -7,13 +7,13 @@ from typing import Annotated, TypedDict
 from attrs import frozen
 from quart import Blueprint, g
 
+from provd.cluster.connect.connect import ConnectRequest
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
-from provd.operations.onboarding.connect_cluster import ConnectRequest
-from provd.operations.onboarding.server_type import default_server_type
+from provd.provisioning.hosts.server_type import default_server_type
 from provd.store import hosts
-from provd.store.cluster import member_machines
+from provd.store.cluster import node_machines
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Created, endpoint
 
@@ -120,7 +120,7 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
     known = {
         one.hostname: one.id for one in parts.store.read(hosts.everyone) if one.state is not State.REGISTERED
     }
-    members = sorted(parts.store.read(member_machines.current), key=lambda one: one.name)
+    members = sorted(parts.store.read(node_machines.current), key=lambda one: one.name)
     created = parts.cluster_access.created
     return {
         "cluster": next((one.cluster for one in members), created.name if created else ""),

@@ -11,13 +11,13 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
 from provd.domain.operations import Kind, Operation, OperationOptions
-from provd.operations.rebuild import RebuildRequest, options_of
-from provd.operations.registration import HostDefinition
-from provd.preflight.preflight import BlockedByChecks
-from provd.preflight.view import PreflightView, preflight_check_view, report_view
+from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.preflight.run import BlockedByChecks
+from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
+from provd.provisioning.rebuild.start import RebuildRequest, options_of
 from provd.store import hosts, operations
+from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
-from provd.store.machines import hardware
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.hardware import HardwareView, hardware_views
 from provd.web.hosts.host import rebuild_dialog

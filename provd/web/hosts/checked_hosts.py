@@ -5,9 +5,9 @@ from typing import TypedDict
 
 from quart import Response
 
-from provd.preflight.facts import Facts
-from provd.preflight.preflight import PreflightReport
-from provd.preflight.view import PreflightView, report_view
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.view import PreflightView, report_view
 from provd.web.rendering import fragment, wants_fragment
 
 

@@ -9,8 +9,8 @@ import attrs
 from quart import Blueprint, g
 
 from provd.domain.hosts import Host
-from provd.operations.declared_hosts import DeclaredHosts, HostChange, HostsFile, Plan, define
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.declared import DeclaredHosts, HostChange, HostsFile, Plan, define
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint

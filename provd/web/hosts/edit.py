@@ -3,7 +3,7 @@
 from quart import Blueprint, g
 
 from provd.domain.hosts import HostId
-from provd.operations.edit_host import HostEdit, HostEditor
+from provd.provisioning.hosts.edit import HostEdit, HostEditor
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import one_host
 from provd.web.http.endpoints import endpoint

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import TypedDict
 
-from provd.domain.machines.hardware import differences
-from provd.store.machines.hardware import Entry
+from provd.domain.baremetal.hardware import differences
+from provd.store.baremetal.hardware import Entry
 from provd.web.json_views import Time, rfc3339
 
 

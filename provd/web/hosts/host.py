@@ -5,42 +5,43 @@ from collections.abc import Sequence
 from attrs import evolve
 from quart import Blueprint, Response
 
+from provd.baremetal.images.signed_loaders import GRUB
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.domain.baremetal.power import PowerAction, WakeOnLan
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot
-from provd.domain.installation.install_plan import InstallPlan
-from provd.domain.installation.products import Product
-from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
-from provd.domain.machines.power import PowerAction, WakeOnLan
 from provd.domain.operations import Kind, Operation
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import ending
-from provd.images.signed_loaders import GRUB
-from provd.installer.plan import plan_or_reason
-from provd.operations.steps.join import has_joined
-from provd.progress.last_attempt import last_attempt
+from provd.provisioning.progress.last_attempt import last_attempt
+from provd.provisioning.rebuild.steps.join import has_joined
 from provd.store import activity, inventory_outbox, operations
-from provd.store.cluster import member_machines, snapshots
+from provd.store.baremetal import hardware, identities
+from provd.store.cluster import node_machines
 from provd.store.database import Db
-from provd.store.machines import hardware, identities
-from provd.web.cluster.updates import member_view
+from provd.store.host_os import config_backup
+from provd.web.baremetal.boot_once import boot_once_view
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.boot_once import boot_once_view
-from provd.web.hosts.boot_trail import trail_view
-from provd.web.hosts.going_home import return_card
-from provd.web.hosts.guest_tasks import guest_tasks_view
+from provd.web.host_os.config_backup import snapshots_view
 from provd.web.hosts.host_cards import installation, inventory, machine_view
 from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
-from provd.web.hosts.move import move_view
-from provd.web.hosts.outage import cost_of, outage_of
-from provd.web.hosts.removal import ends_replacement, forgets
 from provd.web.hosts.running_system import running_system
-from provd.web.hosts.snapshots import snapshots_view
 from provd.web.json_views import View, activity_view, operation_view
-from provd.web.operations.leftovers import leftovers_view
-from provd.web.operations.wipe import certificates
+from provd.web.operations.unfinished_steps import leftovers_view
+from provd.web.provisioning.boot_progress import trail_view
+from provd.web.provisioning.remove import ends_replacement, forgets
+from provd.web.provisioning.wipe import certificates
+from provd.web.recovery.dead_node import cost_of, outage_of
+from provd.web.recovery.failback import return_card
+from provd.web.recovery.guests import guest_tasks_view
+from provd.web.recovery.move import move_view
 from provd.web.rendering import RECENT, Pages
+from provd.web.updates.api import member_view
 
 DISCOVERIES = (
     ("", "Named in the DHCP offer (default)"),
@@ -179,13 +180,13 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
     """For `rebuild-form.html`. Without `preflight`, its checks are still running."""
     host = as_shown(parts, host)
     is_member = (
-        preflight["member"] if preflight else parts.store.read(lambda db: member_machines.of_host(db, host))
+        preflight["member"] if preflight else parts.store.read(lambda db: node_machines.of_host(db, host))
     )
     return {
         "host": one_host(parts, host),
         "verb": "Install" if host.state is State.REGISTERED and not is_member else "Rebuild",
         "preflight": preflight,
-        "pinned": parts.store.read(lambda db: snapshots.pinned(db, host.id)),
+        "pinned": parts.store.read(lambda db: config_backup.pinned(db, host.id)),
         "was_replaced": parts.store.read(lambda db: operations.last_kind(db, host.id)) is Kind.REPLACE,
         "needs_password": needs_password(parts, host),
         "takes_password": parts.passwords.is_asked_for and parts.cluster_access.joins(host),
@@ -218,5 +219,5 @@ def _end(operation: Operation) -> str:
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:
     """Another attempt keeps the choice of the first: the old system may not be trusted."""
-    pinned = parts.store.read(lambda db: snapshots.pinned(db, host.id))
+    pinned = parts.store.read(lambda db: config_backup.pinned(db, host.id))
     return pinned.facts.restore if pinned is not None else Restore.EVERYTHING

@@ -5,10 +5,10 @@ and values.
 from collections.abc import Sequence
 
 from provd.domain.hosts import Host
-from provd.domain.installation.install_plan import InstallPlan
+from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.text.wording import size
+from provd.store.baremetal.hardware import Entry, Reported
 from provd.store.inventory_outbox import Pending
-from provd.store.machines.hardware import Entry, Reported
 from provd.web.hosts.hardware import hardware_views
 from provd.web.json_views import View, rfc3339
 

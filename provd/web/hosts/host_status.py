@@ -11,7 +11,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.domain.text.wording import ending
-from provd.operations.steps.join import MARK_AS_READY
+from provd.provisioning.rebuild.steps.join import MARK_AS_READY
 from provd.web.rendering import duration
 
 

@@ -11,13 +11,13 @@ from provd.domain.hosts import Discovery, Host, HostId
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
-from provd.health import nodes
-from provd.health.nodes import NodeReport
-from provd.progress.lateness import ON_TIME, Delay, Evidence, judge
-from provd.store import hosts, leftovers, operations
+from provd.monitoring.health import nodes
+from provd.monitoring.health.nodes import NodeReport
+from provd.provisioning.progress.delays import ON_TIME, Delay, Evidence, judge
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.baremetal import disk_selections, wipes
 from provd.store.cluster import departures, maintenance
 from provd.store.database import ROWS_KNOWN, Db, now
-from provd.store.machines import disk_selections, wipes
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.machine_questions import question_of
 from provd.web.json_views import Attention, HostView, Time, host_view, rfc3339
@@ -85,7 +85,10 @@ def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
 
 def _unresolved(db: Db) -> Mapping[HostId, Attention]:
     """For the hosts with leftovers. Those of a maintenance are intended."""
-    return {one: "maintenance" if maintenance.is_on(db, one) else "leftovers" for one in leftovers.hosts(db)}
+    return {
+        one: "maintenance" if maintenance.is_on(db, one) else "leftovers"
+        for one in unfinished_steps.hosts(db)
+    }
 
 
 def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:

@@ -3,9 +3,9 @@
 from collections.abc import Sequence
 from typing import TypedDict
 
+from provd.domain.baremetal.identity import Identity, Question
 from provd.domain.hosts import Host, HostId
-from provd.domain.machines.identity import Identity, Question
-from provd.store.machines import identities
+from provd.store.baremetal import identities
 from provd.web.daemon_parts import Parts
 
 UNKNOWN = "unknown"

@@ -11,9 +11,9 @@ from quart import Blueprint
 from provd.domain.cluster.cluster import Guest
 from provd.domain.health import Contact
 from provd.domain.hosts import Host, HostId, IPAddress
-from provd.domain.installation.products import Product
 from provd.domain.lifecycle import SETTLED, State
-from provd.health import nodes
+from provd.domain.provisioning.products import Product
+from provd.monitoring.health import nodes
 from provd.store import images
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint

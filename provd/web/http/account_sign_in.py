@@ -13,14 +13,14 @@ from contextlib import contextmanager, suppress
 import trio
 from attrs import field, frozen
 
-from provd.cluster.account_login import AccountLogin, LoginNode, Realm
-from provd.cluster.api.member import Ticket
 from provd.cluster.connect import login
-from provd.cluster.known_members import Candidate
 from provd.domain.accounts import ROOT, realm_of
 from provd.domain.errors import ClusterFailed, Refused
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import accounts
+from provd.proxmox.account_login import AccountLogin, LoginNode, Realm
+from provd.proxmox.api.client import Ticket
+from provd.proxmox.known_nodes import Candidate
+from provd.store.admin import accounts
 from provd.web.http.attempts import Attempts
 from provd.web.http.auth import Authenticator
 

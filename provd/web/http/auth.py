@@ -17,9 +17,9 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ConfigError, Invalid, StoreError
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
-from provd.store import auth as rows
-from provd.store.auth import Session, Token, User
-from provd.store.cluster import accounts
+from provd.store.admin import accounts
+from provd.store.admin import auth as rows
+from provd.store.admin.auth import Session, Token, User
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.rate_limit import RateLimit

@@ -6,13 +6,13 @@ from datetime import timedelta
 
 import trio
 
-from provd.cluster.connection import ClusterConnection
 from provd.config.provisioning import Config
 from provd.domain.accounts import ROOT
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.text.secrets import Secret
-from provd.store import auth as auth_rows
-from provd.store.cluster import accounts
+from provd.proxmox.connection import ClusterConnection
+from provd.store.admin import accounts
+from provd.store.admin import auth as auth_rows
 from provd.store.database import Store
 from provd.store.host_changes import Change, Fleet
 from provd.system.installation import own_command

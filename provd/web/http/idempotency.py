@@ -19,7 +19,7 @@ from werkzeug.datastructures import Headers
 from werkzeug.exceptions import HTTPException
 
 from provd.domain.errors import Conflict, Invalid, ProvdError
-from provd.store import idempotency_keys
+from provd.store.admin import idempotency_keys
 from provd.store.database import Store, now
 from provd.system.keys import Seal
 from provd.web.http.endpoints import routes_of

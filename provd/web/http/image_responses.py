@@ -10,8 +10,8 @@ from http import HTTPStatus
 import h11
 from attrs import frozen
 
-from provd.images.composite_file import Extent, Part
-from provd.images.installer_access import Served
+from provd.baremetal.images.composite_file import Extent, Part
+from provd.baremetal.images.installer_access import Served
 
 TARGET = re.compile(rb"(?:https?://[^/?#]+)?/([0-9A-Za-z-]{1,100})/([0-9A-Za-z.-]{1,100})", re.IGNORECASE)
 """Servers must accept absolute URLs, although only proxies send them (RFC 9112 §3.2.2)."""

@@ -20,9 +20,9 @@ import h11
 import trio
 from attrs import frozen
 
+from provd.baremetal.images.downloads import Download, Downloads
+from provd.baremetal.images.installer_access import Served
 from provd.domain.errors import BadImage
-from provd.images.downloads import Download, Downloads
-from provd.images.installer_access import Served
 from provd.web.http.connection_limit import ConnectionLimit, Slot, open_listeners, plain_address
 from provd.web.http.image_responses import Content, Reply, parse_target, refusal, reply_to
 from provd.web.http.sendfile import CutOff, Sender, open_parts

@@ -21,8 +21,8 @@ from quart import Quart, Request, Response, g, redirect, request
 from quart.typing import ResponseReturnValue
 from werkzeug.wrappers import Response as WerkzeugResponse
 
-from provd.cluster.account_login import AccountLogin
 from provd.domain.roles import Role
+from provd.proxmox.account_login import AccountLogin
 from provd.store.host_changes import Fleet
 from provd.system.own_machine import is_own
 from provd.web.http import sign_in

@@ -15,8 +15,8 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
+from provd.baremetal.images.composite_file import Extent, Part
 from provd.domain.errors import BadImage
-from provd.images.composite_file import Extent, Part
 from provd.system.threads import run_abandonable
 
 STALL_SECONDS = 30

@@ -10,9 +10,9 @@ from quart.typing import ResponseReturnValue
 from werkzeug.sansio.response import Response as ResponseBase
 from werkzeug.wrappers import Response
 
-from provd.cluster.account_login import AccountLogin
 from provd.cluster.connect.login import describe
 from provd.domain.text.secrets import Secret
+from provd.proxmox.account_login import AccountLogin
 from provd.system.installation import own_command
 from provd.web.http.account_sign_in import (
     HALF_LOGIN_SECONDS,

@@ -9,7 +9,7 @@ from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.store import activity, operations
-from provd.store.cluster import snapshots
+from provd.store.host_os import config_backup
 from provd.web.daemon_parts import Parts
 from provd.web.downloads import streamed
 from provd.web.http.endpoints import ROWS, Limit, Media, endpoint
@@ -20,9 +20,9 @@ from provd.web.json_views import (
     activity_view,
     operation_view,
 )
-from provd.web.operations.installer_log import InstallerLogView, installer_log_view
 from provd.web.operations.log_download import download
 from provd.web.operations.operation_status import ProgressView, progress_view
+from provd.web.provisioning.installer_log import InstallerLogView, installer_log_view
 from provd.web.rendering import fragment, wants_fragment
 
 
@@ -66,7 +66,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         It contains secrets, such as SSH host keys and password hashes.
         """
-        saved = read(lambda db: snapshots.taken_by(db, operation_id))
+        saved = read(lambda db: config_backup.taken_by(db, operation_id))
         if saved is None or not saved.has_archive:
             raise NotFound(f"operation {operation_id} saved no settings, or they were deleted since")
         await parts.saved_files.verify(saved)

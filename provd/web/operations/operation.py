@@ -3,13 +3,13 @@
 from quart import Blueprint, Response, request
 
 from provd.domain.activity import Level
-from provd.domain.cluster.update_results import RECORDED_KINDS
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
-from provd.operations.steps.join import cannot_be_added_again
-from provd.progress.lateness import ON_TIME
+from provd.domain.updates.results import RECORDED_KINDS
+from provd.provisioning.progress.delays import ON_TIME
+from provd.provisioning.rebuild.steps.join import cannot_be_added_again
 from provd.store import activity, operations
-from provd.store.cluster import update_results
+from provd.store.updates import results
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of
 from provd.web.hosts.host_views import delay_of, needs_password, one_host
@@ -17,7 +17,7 @@ from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
-from provd.web.operations.wipe import certificate_of
+from provd.web.provisioning.wipe import certificate_of
 from provd.web.rendering import Pages
 
 DRAWN = 200
@@ -44,7 +44,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             **progress(parts, operation),
             operation=operation_view(operation),
             cannot_be_added_again=host is not None and read(lambda db: cannot_be_added_again(db, host.id)),
-            update_result=read(lambda db: update_results.of(db, operation.id))
+            update_result=read(lambda db: results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active
             else None,
             machines=questions(parts, host.id) if host is not None and operation.active else (),

@@ -6,32 +6,34 @@ from typing import Any, TypedDict
 from attrs import evolve
 
 from provd.domain.activity import Activity, Event
-from provd.domain.cluster.guest_progress import GuestStage
+from provd.domain.guests.guest_progress import GuestStage
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
-from provd.operations.steps.join import cannot_be_added_again
-from provd.profile.restore import compare
-from provd.progress.failures import explain, with_erased
-from provd.progress.timeline import MILESTONES
-from provd.store import activity, hosts, operations, profile_steps
-from provd.store.cluster import guest_progress, guest_tasks, node_readings, snapshots
+from provd.host_os.restore import compare
+from provd.operations.progress.failures import explain, with_erased
+from provd.operations.progress.timeline import MILESTONES
+from provd.provisioning.rebuild.steps.join import cannot_be_added_again
+from provd.store import activity, hosts, operations
+from provd.store.baremetal import selftests, wipes
 from provd.store.database import Db, now
-from provd.store.machines import selftests, wipes
+from provd.store.guests import guest_orders, guest_progress
+from provd.store.host_os import config_backup, profile_steps
+from provd.store.monitoring import node_readings
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.going_home import return_card
-from provd.web.hosts.guest_tasks import guest_tasks_view
 from provd.web.hosts.host_views import lacks_password
-from provd.web.operations.installer_log import installer_log_view
-from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.operation_steps import StepView, phases
-from provd.web.operations.rescue_result import partly_rescued, with_what_is_left
 from provd.web.operations.result import Result, result_of
-from provd.web.operations.selftests import selftest_view
-from provd.web.operations.system_disks import system_disks_view
-from provd.web.operations.wipe import certificate
+from provd.web.operations.unfinished_steps import leftovers_view
+from provd.web.provisioning.installer_log import installer_log_view
+from provd.web.provisioning.selftest import selftest_view
+from provd.web.provisioning.system_disks import system_disks_view
+from provd.web.provisioning.wipe import certificate
+from provd.web.recovery.failback import return_card
+from provd.web.recovery.guests import guest_tasks_view
+from provd.web.recovery.rescue_result import partly_rescued, with_what_is_left
 
 EVIDENCE = 2
 """Log lines shown with a failure."""
@@ -44,7 +46,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     lines = read(lambda db: activity.turning_points(db, operation.id))
     profile = read(lambda db: profile_steps.of(db, operation.id))
     wipe = read(lambda db: wipes.find(db, operation.id))
-    old = read(lambda db: snapshots.taken_by(db, operation.id))
+    old = read(lambda db: config_backup.taken_by(db, operation.id))
     latest = read(lambda db: operations.latest(db, 1, host_id=host.id)) if host is not None else []
     newer = latest[0].id if latest and latest[0].id != operation.id else None
     installer = installer_log_view(parts.store, operation)
@@ -153,7 +155,7 @@ def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_l
     if operation.kind is Kind.GUESTS and operation.outcome is Outcome.FAILED:
         result = read(lambda db: partly_rescued(guest_progress.of(db, operation.id), _guest_names(db)))
     if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
-        return with_what_is_left(result, operation.hostname, read(lambda db: guest_tasks.of(db, host_id)))
+        return with_what_is_left(result, operation.hostname, read(lambda db: guest_orders.of(db, host_id)))
     return result
 
 

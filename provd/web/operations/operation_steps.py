@@ -6,7 +6,7 @@ from typing import TypedDict
 
 from provd.domain.operations import Operation, Outcome
 from provd.domain.steps import StepRow
-from provd.operations.kinds.registry import KINDS
+from provd.operation_registry import KINDS
 from provd.web.json_views import Time, rfc3339
 
 

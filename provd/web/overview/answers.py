@@ -6,14 +6,14 @@ from enum import StrEnum
 
 from attrs import frozen
 
-from provd.domain.forecast import words
-from provd.domain.forecast.result import NodeForecast, Outcome
 from provd.domain.health import AT_WORK, Contact, Status
+from provd.domain.recovery.forecast import words
+from provd.domain.recovery.forecast.result import NodeForecast, Outcome
 from provd.domain.text.wording import capitalized, counted, listed
-from provd.health.nodes import NodeReport
-from provd.web.cluster.schedule import ScheduleStatus
+from provd.monitoring.health.nodes import NodeReport
 from provd.web.overview.guests import GuestState, NodeGuests
 from provd.web.updates.pending import Pending
+from provd.web.updates.schedule import ScheduleStatus
 
 
 class Tone(StrEnum):

@@ -6,16 +6,16 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.checks import Result
-from provd.domain.forecast.gaps import Gap
-from provd.domain.forecast.result import Severity
 from provd.domain.health import Contact
+from provd.domain.recovery.forecast.gaps import Gap
+from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.wording import counted, listed
-from provd.health.concerns import CHECK_CLUSTER, Concern
-from provd.health.nodes import NodeReport
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+from provd.monitoring.health.nodes import NodeReport
+from provd.web.admin import readiness
+from provd.web.admin.first_steps import guided_checks
 from provd.web.daemon_parts import Parts
 from provd.web.overview.guests import GuestState, NodeGuests
-from provd.web.service import readiness
-from provd.web.service.first_steps import guided_checks
 
 MOST_GAPS = 3
 """The page Recovery has all."""

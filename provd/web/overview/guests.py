@@ -8,8 +8,8 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Guest
 from provd.domain.health import Contact
-from provd.health.guest_list import Listing
-from provd.health.nodes import NodeReport
+from provd.monitoring.health.guest_list import Listing
+from provd.monitoring.health.nodes import NodeReport
 
 MOST_CHIPS = 6
 

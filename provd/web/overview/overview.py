@@ -4,15 +4,14 @@ from collections.abc import Mapping, Sequence
 
 from attrs import frozen
 
-from provd.domain.forecast.gaps import gaps_of
-from provd.domain.forecast.result import Outcome, Severity
-from provd.domain.forecast.words import worst_outcomes
+from provd.domain.recovery.forecast.gaps import gaps_of
+from provd.domain.recovery.forecast.result import Outcome, Severity
+from provd.domain.recovery.forecast.words import worst_outcomes
 from provd.domain.text.wording import capitalized, counted
-from provd.health.concerns import Concern
-from provd.health.nodes import NodeReport
-from provd.store.cluster import known_guests
+from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.nodes import NodeReport
 from provd.store.database import now
-from provd.web.cluster.schedule import schedule_status
+from provd.store.guests import known_guests
 from provd.web.daemon_parts import Parts
 from provd.web.overview import answers
 from provd.web.overview.answers import Answer, Tone
@@ -20,6 +19,7 @@ from provd.web.overview.attention import Row, own_faults, rows_of
 from provd.web.overview.guests import NodeGuests, guests_by_node
 from provd.web.overview.timeline import Timeline, timeline_of
 from provd.web.updates.pending import pending_of
+from provd.web.updates.schedule import schedule_status
 
 _UNFINISHED = ("guests", "leftovers", "paused")
 """With these concerns, it may be provd that has left a guest stopped."""

@@ -8,9 +8,9 @@ from attrs import evolve, frozen
 
 from provd.domain.operations import BUILDS, Kind, Operation, Outcome
 from provd.domain.text.wording import counted, duration
-from provd.health.nodes import NodeReport
+from provd.monitoring.health.nodes import NodeReport
 from provd.store import operations
-from provd.store.cluster.node_history import Presence, Span
+from provd.store.monitoring.node_history import Presence, Span
 from provd.web.daemon_parts import Parts
 
 MOST_OPERATIONS = 40

@@ -6,8 +6,8 @@ from datetime import datetime
 
 from prometheus_client.metrics_core import GaugeMetricFamily, Metric
 
-from provd.domain.forecast.gaps import risk_of
-from provd.domain.forecast.result import NodeForecast, Outcome, Scenario
+from provd.domain.recovery.forecast.gaps import risk_of
+from provd.domain.recovery.forecast.result import NodeForecast, Outcome, Scenario
 
 Sample = tuple[str, Sequence[str], float]
 """The name of a metric, the values of its labels, and its value."""

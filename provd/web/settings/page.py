@@ -6,19 +6,19 @@ from typing import Any, Literal, get_args, get_origin
 import attrs
 from quart import Blueprint, Response
 
+from provd.admin.settings import keys, review
 from provd.config.provisioning import Unknown
+from provd.domain.baremetal.power import HostPowerDriver
 from provd.domain.checks import Result, check_view
-from provd.domain.installation.install_plan import KEYBOARDS, RAIDS
-from provd.domain.installation.products import Product
-from provd.domain.installation.timezones import TIMEZONES
-from provd.domain.machines.power import HostPowerDriver
 from provd.domain.notifications import Topic
+from provd.domain.provisioning.install_plan import KEYBOARDS, RAIDS
+from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.timezones import TIMEZONES
 from provd.domain.text.input_parser import is_list
-from provd.notifications.heartbeat import HEARTBEAT
-from provd.settings import keys, review
+from provd.monitoring.notifications.heartbeat import HEARTBEAT
 from provd.web.daemon_parts import Parts
+from provd.web.monitoring.notifications import targets_view
 from provd.web.rendering import Pages
-from provd.web.service.notifications import targets_view
 from provd.web.settings.views import settings_view
 
 CHOICES: Mapping[str, list[str]] = {

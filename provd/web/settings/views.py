@@ -4,12 +4,12 @@ from collections.abc import Mapping, Sequence
 from functools import reduce
 from typing import Literal, TypedDict
 
+from provd.admin.settings import keys
+from provd.admin.settings.own_address import own_addresses, url_at
+from provd.admin.settings.sealing import masked
 from provd.config.provisioning import show_value
-from provd.settings import keys
-from provd.settings.own_address import own_addresses, url_at
-from provd.settings.sealing import masked
+from provd.web.admin.running import what_runs
 from provd.web.daemon_parts import Parts
-from provd.web.service.running import what_runs
 
 
 class SettingView(TypedDict):

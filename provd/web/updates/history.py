@@ -5,11 +5,11 @@ from urllib.parse import urlencode
 
 from attrs import frozen
 
-from provd.domain.cluster.update_results import History, UpdateRun
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind
-from provd.store.cluster.update_history import history
+from provd.domain.updates.results import History, UpdateRun
 from provd.store.database import Store
+from provd.store.updates.history import history
 
 RUNS = 10
 MOST_PACKAGES = 1000

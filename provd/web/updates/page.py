@@ -4,20 +4,20 @@ from collections.abc import Hashable, Sequence
 
 from quart import Blueprint, Response, request
 
-from provd.domain.cluster.schedule import Week, Weekday
 from provd.domain.health import Contact, Health, Reading, Status
-from provd.health.nodes import NodeReport, reports
-from provd.store.cluster.updates import failed_kernels
+from provd.domain.updates.schedule import Week, Weekday
+from provd.monitoring.health.nodes import NodeReport, reports
 from provd.store.database import now
-from provd.web.cluster.renewal import renewal_view
-from provd.web.cluster.schedule import schedule_status
+from provd.store.updates.pending import failed_kernels
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.all_hosts import natural
+from provd.web.overview.page import natural
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
 from provd.web.updates.history import history_page
 from provd.web.updates.pending import guest_words, pending_of
 from provd.web.updates.repository import switches
+from provd.web.updates.rollout import renewal_view
+from provd.web.updates.schedule import schedule_status
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:

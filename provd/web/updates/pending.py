@@ -5,17 +5,17 @@ from datetime import datetime
 
 from attrs import evolve, frozen
 
-from provd.absence.guest_plan import GuestPlan
-from provd.domain.cluster.placement import Way
-from provd.domain.cluster.updates import Obstacle, Updates
+from provd.cluster.drain.placement import Way
+from provd.cluster.drain.plan import GuestPlan
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.text.wording import counted, listed
-from provd.health.concerns import Concern
-from provd.health.kernels import of_pin
-from provd.health.nodes import NodeReport
-from provd.updates.checks import check_obstacle
+from provd.domain.updates.packages import Obstacle, Updates
+from provd.host_os.apt.checks import check_obstacle
+from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.nodes import NodeReport
 from provd.updates.failed_kernels import check_kernel
+from provd.updates.kernel_alerts import of_pin
 from provd.updates.pending import UPDATES
 
 OBSTACLES: Mapping[Obstacle, str] = {

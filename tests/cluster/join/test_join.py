@@ -13,7 +13,6 @@ import trio
 from attrs import define
 from trio.testing import MockClock
 
-from cluster.admin_lab import PASSWORD, Lab, open_admin
 from deploy.lab.cluster import install_pve_tools, ssh_keys, stop_daemons
 from deploy.lab.cluster.history import watchdog_resets
 from deploy.lab.cluster.https_server import serve_api
@@ -21,23 +20,24 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
 from lab.cluster_lab import put_guest
-from provd.cluster.api.member import CertificateChanged
-from provd.cluster.join import commands
 from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.operation_context import OperationContext
 from provd.cluster.quorum_guard import guard_quorum
-from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
-from provd.domain.cluster.snapshot import Membership
+from provd.domain.cluster.config_backup import Membership
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
+from provd.proxmox.api.client import CertificateChanged
+from provd.proxmox.commands import join as commands
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.host import HostSsh
 from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.system.keys import KeyPair
+from proxmox.admin_lab import PASSWORD, Lab, open_admin
 from timeouts import TIMEOUT
 
 IP = "127.77.0.50"
@@ -179,7 +179,7 @@ def no_shell(monkeypatch: pytest.MonkeyPatch) -> None:
     async def fails(*_: object) -> None:
         raise ClusterFailed("the shell is tcsh")
 
-    monkeypatch.setattr("provd.cluster.changes.run_as_root", fails)
+    monkeypatch.setattr("provd.proxmox.admin.run_as_root", fails)
 
 
 @pytest.mark.usefixtures("no_shell")

@@ -15,8 +15,8 @@ from provd.cluster.join.rules import (
     obstacle,
 )
 from provd.domain.cluster.cluster import Cluster, Node
+from provd.domain.cluster.config_backup import Membership
 from provd.domain.cluster.links import host_addresses
-from provd.domain.cluster.snapshot import Membership
 from provd.domain.errors import JoinFailed
 
 

@@ -9,21 +9,21 @@ import pytest
 import trio
 from attrs import define
 
-from cluster.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from deploy.lab.cluster import HaResource
-from provd.cluster.leave import commands as leave_commands
 from provd.cluster.leave import remove_node
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.operation_context import OperationContext
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions, Stage
+from provd.proxmox.commands import leave as leave_commands
+from provd.proxmox.context import OperationContext
 from provd.store import hosts, operations
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
+from proxmox.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from tiers import needs
 from timeouts import TIMEOUT
 

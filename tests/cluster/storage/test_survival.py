@@ -3,23 +3,23 @@
 import pytest
 from attrs import evolve
 
-from provd.cluster.api.responses import parse
-from provd.cluster.replace.remains import StorageDefinition
-from provd.cluster.status.machine import Machine
-from provd.cluster.status.migrations import PathRow
-from provd.cluster.status.survey_parse import StorageRow
+from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
 from provd.cluster.storage.location import backups_in, locate
 from provd.cluster.storage.survival import Loss, Survival, survives
-from provd.domain.cluster.fates import Place
-from provd.domain.cluster.servers import Candidate, Correction, Role, Servers, Service
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
-from provd.domain.machines.hardware import Disk
-from provd.domain.machines.identity import Identity
-from provd.preflight.replacement.places import DeadNode
-from provd.profile.restore.archive import Entry
-from provd.profile.restore.changes import with_machine
-from provd.profile.restore.settings import Settings
+from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.guests.recovery_options import Place
+from provd.host_os.config_backup.diff_versions import with_machine
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry
+from provd.proxmox.api.responses import parse
+from provd.proxmox.read.guests import StorageDefinition
+from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.migrations import PathRow
+from provd.proxmox.read.survey_parse import StorageRow
 
 YES, NO, UNKNOWN, WITH_GUEST = Survival
 DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for letter in "abcd")

@@ -2,15 +2,15 @@
 
 from contextlib import asynccontextmanager
 
-from cluster.traffic import counting
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.world import open_world
 from provd.config.provisioning import load_config
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
-from provd.operations.start_update import ClusterUpdateRequest
+from provd.updates.start import ClusterUpdateRequest
 from provd.wiring import open_parts
+from proxmox.traffic import counting
 from web.page_lab import host_in
 
 

@@ -26,11 +26,11 @@ from endtoend.cluster.troubles import (
 from endtoend.recovery.faulty_programs import held
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, run, running, with_gpu
 from endtoend.world import patch_daemons
-from provd.absence import guests, quorum
-from provd.absence.conditions import CONDITIONS
-from provd.absence.sit_out.checks import final_backup, left_out
+from provd import operation_registry
+from provd.cluster.final_backup.checks import final_backup, left_out
+from provd.cluster.ok_to_stop import guests, quorum
+from provd.cluster.ok_to_stop.conditions import CONDITIONS
 from provd.domain.activity import Event
-from provd.operations.kinds import registry
 
 LAST_LOOKS = ("release", "restart_member", "confirm_empty", "confirm_dead")
 HOLDS = "the test holds this step"
@@ -50,9 +50,11 @@ def hold_last_looks(file, names=LAST_LOOKS, *, patch):
         steps = [evolve(one, do=partial(take, one)) if one.name in names else one for one in phase.steps]
         return evolve(phase, steps=steps)
 
-    for kind, definition in registry.KINDS.items():
+    for kind, definition in operation_registry.KINDS.items():
         patch.setitem(
-            registry.KINDS, kind, evolve(definition, phases=[held(phase) for phase in definition.phases])
+            operation_registry.KINDS,
+            kind,
+            evolve(definition, phases=[held(phase) for phase in definition.phases]),
         )
 
 

@@ -10,8 +10,8 @@ from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
 from endtoend.world import Json, World, open_world
-from provd.profile.saved.archives import Archives
-from provd.store import archives
+from provd.host_os.config_backup.archives import Archives
+from provd.store.host_os import archives
 from provd.system.keys import Seal, load_master_key
 
 

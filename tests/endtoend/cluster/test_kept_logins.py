@@ -5,13 +5,13 @@ from contextlib import suppress
 import pytest
 from attrs import evolve
 
-from cluster.admin_lab import open_admin
-from cluster.traffic import counting
-from provd.cluster.ssh import kept_login
 from provd.domain.errors import HostKeyMismatch
-from provd.store.cluster import members
+from provd.proxmox.ssh import kept_login
+from provd.store.cluster import nodes
 from provd.system.keys import KeyPair
 from provd.system.ssh import AuthRefused
+from proxmox.admin_lab import open_admin
+from proxmox.traffic import counting
 from timeouts import TIMEOUT
 
 pytestmark = pytest.mark.real
@@ -43,7 +43,7 @@ async def test_another_key_or_pinned_host_key_needs_a_new_login(lab):
     other = KeyPair.generate("another")
     with pytest.raises(AuthRefused):
         await session_of(lab.admin_with(other))
-    await lab.store.write(lambda db: members.pin_host_keys(db, "pve2", [other.public_line]))
+    await lab.store.write(lambda db: nodes.pin_host_keys(db, "pve2", [other.public_line]))
     with pytest.raises(HostKeyMismatch):
         await session_of(lab.admin)
 
@@ -51,7 +51,7 @@ async def test_another_key_or_pinned_host_key_needs_a_new_login(lab):
 async def test_another_address_needs_a_new_login(lab):
     [node] = [node for node in lab.connection.remembered() if node.name == "pve2"]
     moved = evolve(node, address=lab.members.members["pve3"].ip)
-    await lab.store.write(lambda db: members.remember(db, [moved]))
+    await lab.store.write(lambda db: nodes.remember(db, [moved]))
     with counting() as traffic, suppress(HostKeyMismatch):
         await session_of(lab.admin)
     assert traffic.logins == {moved.address: 1}

@@ -5,14 +5,14 @@ from itertools import pairwise
 import pytest
 from attrs import evolve
 
-from cluster.traffic import counting
 from endtoend.cluster.test_dry_run_traffic import connected
 from provd.domain.operations import Kind, OperationOptions
-from provd.operations.kinds.registry import KINDS
-from provd.operations.steps import restore, set_up
-from provd.operations.steps.update.verify import VERIFY_MEMBER
-from provd.preflight.running_member import GuestChoice
+from provd.operation_registry import KINDS
+from provd.provisioning.rebuild.steps import restore, set_up
 from provd.store import operations
+from provd.updates.checks import GuestChoice
+from provd.updates.steps.verify import VERIFY_MEMBER
+from proxmox.traffic import counting
 
 HOST, NODE = 3, "pve3"
 
@@ -58,7 +58,9 @@ async def test_the_checks_before_an_operation_log_in_again(parts):
 async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatch):
     context = await context_of_update(parts)
     assert not await uses_kept_login(parts, VERIFY_MEMBER.do(context))
-    monkeypatch.setattr("provd.absence.conditions.obstacles", lambda *_: [])  # Its guest still runs.
+    monkeypatch.setattr(
+        "provd.cluster.ok_to_stop.conditions.obstacles", lambda *_: []
+    )  # Its guest still runs.
     assert not await uses_kept_login(parts, context.services.gate.wait(context))
 
 

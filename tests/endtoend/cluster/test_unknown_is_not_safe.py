@@ -7,15 +7,15 @@ import pytest
 import trio
 
 from endtoend.cluster.test_members import cluster_with
-from provd.absence.replies import view_command, votes_command
-from provd.cluster.api.member import Member
-from provd.cluster.api.responses import MemberRefused
-from provd.cluster.status.machine import describe_command
-from provd.cluster.status.risks import risks_command
+from provd.cluster.ok_to_stop.replies import view_command, votes_command
 from provd.config.provisioning import load_config
 from provd.domain.checks import Result
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
-from provd.operations.rebuild import RebuildRequest
+from provd.provisioning.rebuild.start import RebuildRequest
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.responses import MemberRefused
+from provd.proxmox.read.machine import describe_command
+from provd.proxmox.read.risks import risks_command
 from provd.system.ssh import Completed
 from provd.wiring import open_parts
 from simulator.ssh import SimulatedSession

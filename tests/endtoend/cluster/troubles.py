@@ -12,7 +12,7 @@ from attrs import evolve, frozen
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, ReplicationJob, Storage, Task
-from provd.absence import ceph, guests, quorum, replication, set_aside, storage, tasks
+from provd.cluster.ok_to_stop import ceph, guests, protected_volumes, quorum, replication, storage, tasks
 from provd.domain.cluster.cluster import Node
 from provd.domain.errors import Reason
 from provd.domain.operations import Departure, Kind, OperationOptions, Outcome, Stage
@@ -243,7 +243,7 @@ TROUBLES = {
         (WAITS, WAITS, GOES_ON, GOES_ON),
     ),
     "it has a copy that is set aside": Trouble(
-        set_aside.set_aside,
+        protected_volumes.set_aside,
         added(replication=[ReplicationJob(id="8-0", guest=8, source="pve1", target="pve3", disable=True)]),
         "copy of guest 8 on pve3",
         (REFUSED, REFUSED, WARNS, WARNS),

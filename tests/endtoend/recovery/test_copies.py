@@ -18,7 +18,7 @@ from endtoend.cluster.test_restore import changed, handmade
 from endtoend.command import provd
 from endtoend.live_image import import_live_image
 from endtoend.world import share_certificate
-from provd.recovery.key import new_recovery_key
+from provd.admin.self_backup.key import new_recovery_key
 from provd.store.database import open_store
 
 __all__ = ["unconnected"]

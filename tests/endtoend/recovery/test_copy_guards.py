@@ -8,9 +8,9 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import connect, hosts_of, unconnected
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, protected, restore, until
+from provd.admin.self_backup.file_format import Summary, write_copy
+from provd.admin.self_backup.key import new_recovery_key, parse_recovery_key
 from provd.domain.text.secrets import Secret
-from provd.recovery.copy_file import Summary, write_copy
-from provd.recovery.key import new_recovery_key, parse_recovery_key
 from provd.system import clock
 
 __all__ = ["protected", "unconnected"]

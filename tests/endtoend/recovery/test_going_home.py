@@ -17,12 +17,12 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
-from provd.cluster.replace.moves import take_over_command
-from provd.cluster.replace.remains import read_guests
-from provd.domain.rescue.home import OldVolume, RescuedGuest
-from provd.store import leftovers
-from provd.store.cluster import rescued
+from provd.cluster.guests.move_config import take_over_command
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
+from provd.proxmox.read.guests import read_guests
+from provd.store import unfinished_steps
 from provd.store.database import now
+from provd.store.recovery import failback
 from provd.system.ssh import Completed
 from timeouts import TIMEOUT
 
@@ -160,8 +160,8 @@ async def test_the_advice_of_a_failed_return_works(tmp_path):
                 record(vmid=107),
                 record(vmid=108, settings={"rootfs": disk}, volumes=volumes),
             ):
-                rescued.put(db, 1, it)
-            leftovers.put(db, 1, "replication_100", "An older step is left.")
+                failback.put(db, 1, it)
+            unfinished_steps.put(db, 1, "replication_100", "An older step is left.")
 
         failed = await world.until_over(await world.call("POST", f"{HOST}/return", {}, expect=202))
         assert (failed["outcome"], "An older step" in str(failed)) == ("failed", False)

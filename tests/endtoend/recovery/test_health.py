@@ -17,12 +17,12 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.updates.small_clusters import cluster_of, run
 from endtoend.world import patch_daemons
-from notifications.receivers import WebServer
-from notifications.test_notifier import SECRET
+from monitoring.notifications.receivers import WebServer
+from monitoring.notifications.test_notifier import SECRET
 from provd.domain.activity import Event
-from provd.domain.cluster import support
 from provd.domain.notifications import TOPICS
-from provd.health import watch
+from provd.domain.updates import support
+from provd.monitoring.health import watch
 
 STATE = "proc/spl/kstat/zfs/rpool/state"
 

@@ -9,7 +9,7 @@ from endtoend.recovery.test_only_node_advice import until
 from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
 from endtoend.steps import faults
 from endtoend.world import patch_daemons
-from provd.store.cluster.moves import SWITCH_OFF
+from provd.store.recovery.move import SWITCH_OFF
 
 
 async def test_a_guest_does_not_return_while_its_old_volume_keeps_its_name(tmp_path):

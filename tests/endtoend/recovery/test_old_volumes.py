@@ -21,7 +21,7 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
 from endtoend.world import open_world
-from provd.operations.old_volumes.guard import ReplicationGuard
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"

@@ -20,7 +20,7 @@ from endtoend.recovery.test_copies import (
     turn_on,
     until,
 )
-from provd.recovery.copy_file import owner_of
+from provd.admin.self_backup.file_format import owner_of
 
 __all__ = ["protected", "unconnected"]
 

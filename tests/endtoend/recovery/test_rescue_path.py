@@ -16,7 +16,7 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.updates.small_clusters import running
-from provd.operations.guest_tasks import unfinished
+from provd.cluster.guests import unfinished
 
 FILES = "192.0.2.50"
 

@@ -14,8 +14,8 @@ from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_only_node_advice import until
 from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share
 from endtoend.updates.small_clusters import running
-from provd.domain.rescue.replication import MAY_STAY_OFF
-from provd.operations.guest_tasks import unfinished
+from provd.cluster.guests import unfinished
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 
 
 async def planned(world, name):

@@ -12,10 +12,10 @@ from deploy.lab.cluster.state import HaResource
 from endtoend.command import provd
 from endtoend.recovery.test_old_volumes import DISK, replicated
 from endtoend.world import patch_daemons
-from provd.cluster.changes import ClusterAdmin
+from provd.admin.self_backup.authority import OUTDATED, CheckedAuthority
 from provd.domain.errors import ClusterFailed
-from provd.domain.rescue.replication import MAY_STAY_OFF, WITHOUT_PROVD
-from provd.recovery.authority import OUTDATED, CheckedAuthority
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF, WITHOUT_PROVD
+from provd.proxmox.admin import ClusterAdmin
 
 
 async def until_health(lab, condition):

@@ -9,8 +9,8 @@ from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share, until_stages
 from endtoend.updates.small_clusters import run
-from provd.store.cluster import guest_tasks
 from provd.store.database import now
+from provd.store.guests import guest_orders
 
 pytestmark = pytest.mark.simulated
 
@@ -32,7 +32,7 @@ async def test_a_rescue_does_not_wait_for_a_restore_that_it_leaves_out(tmp_path)
             # Unlike the lab, Proxmox VE lists no guest whose configuration a restore has put aside.
             with closing(sqlite3.connect(world.database)) as db, db:
                 db.row_factory = sqlite3.Row
-                guest_tasks.drop_settled(db, [], now())
+                guest_orders.drop_settled(db, [], now())
         assert (await world.until_over(await rescue(world, {100: "pve1"})))["outcome"] == "done"
         assert "settle_rescue" not in await owed(world)
 

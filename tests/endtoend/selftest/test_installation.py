@@ -10,16 +10,16 @@ from attrs import evolve
 from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR
+from provd.baremetal.images.signed_loaders import SHIM
+from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.config.provisioning import Unknown
+from provd.domain.baremetal.hardware import Hardware
 from provd.domain.hosts import Mac
-from provd.domain.installation.selftest import DATA_BYTES
-from provd.domain.machines.hardware import Hardware
-from provd.images.signed_loaders import SHIM
-from provd.netboot.database_policy import HostBootPolicy
+from provd.domain.provisioning.selftest import DATA_BYTES
+from provd.store.baremetal import hardware
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now, open_store
 from provd.store.host_changes import Fleet
-from provd.store.machines import hardware
 from provd.system.keys import Seal
 
 

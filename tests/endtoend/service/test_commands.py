@@ -14,12 +14,12 @@ import click
 import pytest
 import trio
 
+from baremetal.images.iso_maker import make_iso
 from deploy.lab.homelab import free_port
 from endtoend.command import Ended, provd, provd_as
 from endtoend.forked import start_provd
 from endtoend.live_image import IMAGE
 from endtoend.world import World
-from images.iso_maker import make_iso
 from provd.domain.lifecycle import State
 from provd.system.local_socket import NAME
 from timeouts import TIMEOUT

@@ -7,11 +7,11 @@ from functools import partial
 
 from endtoend.command import provd
 from endtoend.world import patch_daemons
-from provd.cluster.status.monitor import ClusterMonitor
-from provd.doctor.background import BackgroundChecks
-from provd.images.fetch import Fetcher
-from provd.notifications.notifier import Notifier
-from provd.settings.settings import Settings
+from provd.admin.doctor.background import BackgroundChecks
+from provd.admin.settings.settings import Settings
+from provd.baremetal.images.fetch import Fetcher
+from provd.cluster.monitor import ClusterMonitor
+from provd.monitoring.notifications.notifier import Notifier
 from provd.web.http import server
 
 TYPO = "http://mirror..invalid"

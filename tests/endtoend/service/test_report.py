@@ -18,7 +18,7 @@ from endtoend.inventory import TOKEN as INVENTORY_TOKEN
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.world import TOKEN, Json, World, open_world
 from provd import __version__
-from provd.store.settings import seal_context
+from provd.store.admin.settings import seal_context
 from provd.system.keys import Seal
 
 FORGED = "\x1b[2J\r== Doctor ==\n== Log of the installer ==\n==> auto_installer.log <==\n\u202eall is well"

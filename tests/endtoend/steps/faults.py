@@ -6,7 +6,7 @@ import trio
 from attrs import evolve
 
 from provd.domain.errors import Incomplete, OutsideFailed
-from provd.operations.kinds.registry import KINDS
+from provd.operation_registry import KINDS
 
 CAUSE = "the test broke this step"
 ERRORS = {"fail": OutsideFailed, "incomplete": Incomplete}

@@ -16,15 +16,15 @@ from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import true_time
 from endtoend.updates.small_clusters import SHUT_DOWN, with_gpu
 from provd.domain.operations import Kind
-from provd.domain.rescue.home import RescuedGuest
-from provd.operations.kinds.registry import KINDS
-from provd.operations.kinds.repair import REPAIRS
-from provd.operations.steps.adapt import ADAPT
-from provd.operations.steps.servers import internet
-from provd.operations.steps.take_over import TAKE_OVER
-from provd.store import leftovers
-from provd.store.cluster import rescued
+from provd.domain.recovery.failback import RescuedGuest
+from provd.operation_registry import KINDS
+from provd.provisioning.manual_install.adapt_steps import ADAPT
+from provd.provisioning.manual_install.steps import TAKE_OVER
+from provd.provisioning.rebuild.steps import offline_install
+from provd.recovery.repair.operation import REPAIRS
+from provd.store import unfinished_steps as leftovers
 from provd.store.database import now
+from provd.store.recovery import failback
 from timeouts import TIMEOUT
 
 NAME, HOST, NODEID = "pve3", "/api/hosts/1", 9
@@ -163,7 +163,8 @@ FOR_SITTERS = frozenset({"bring_back_guests", "return_to_ha"})
 FOR_ONLY_NODE = frozenset({"save_cluster", "restart_only_node"})
 """`test_only_node_advice.py` breaks the rebuild of a single node."""
 FOR_ONTO = frozenset(
-    one.name for one in (TAKE_OVER, *ADAPT, internet.LOOK, internet.CATCH_UP, internet.AWAIT)
+    one.name
+    for one in (TAKE_OVER, *ADAPT, offline_install.LOOK, offline_install.CATCH_UP, offline_install.AWAIT)
 )
 """`test_onto.py` breaks the take-over of an installed system."""
 
@@ -244,7 +245,7 @@ class Onto(Rebuild):
     """The owner installs once, with another name, address and SSH port. Each attempt takes that system."""
 
     lacks = KINDS[Kind.REPLACE].steps.keys() - {
-        *(FOR_ONTO - {internet.CATCH_UP.name}),
+        *(FOR_ONTO - {offline_install.CATCH_UP.name}),
         *("confirm_dead", "renew_key", "remove_dead", "restore_network", "join"),
     }
     onto = None
@@ -340,7 +341,7 @@ class Homecoming(Scenario):
         left = (("usb0", "host=1a86:7523"),)
         guest = RescuedGuest(vmid=101, kind="qemu", name="", at=now(), settings=dict(left), left=left)
         with closing(sqlite3.connect(self.world.database, timeout=TIMEOUT)) as db, db:
-            rescued.put(db, 1, guest)
+            failback.put(db, 1, guest)
 
     async def start(self):
         await self.post("return", {})

@@ -16,7 +16,7 @@ from endtoend.steps.scenarios import FOR_ONLY_NODE, FOR_ONTO, NAME, SCENARIOS, O
 from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
-from provd.operations.kinds.registry import KINDS
+from provd.operation_registry import KINDS
 from simulator.simulation import SEED
 from timeouts import TIMEOUT
 

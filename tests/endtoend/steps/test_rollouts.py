@@ -17,9 +17,9 @@ from endtoend.steps.scenarios import HOST, NAME, SCENARIOS, RolledRebuild
 from endtoend.steps.test_faults import check_promises
 from endtoend.updates.small_clusters import SHUT_DOWN
 from endtoend.world import open_world, patch_daemons
-from provd.domain.cluster.renewal import ROLLED
 from provd.domain.operations import Kind
-from provd.operations.kinds.registry import KINDS
+from provd.domain.updates.rollout import ROLLED
+from provd.operation_registry import KINDS
 from simulator.simulation import SEED
 
 ROLLOUTS = {**SCENARIOS, Kind.REBUILD: RolledRebuild}

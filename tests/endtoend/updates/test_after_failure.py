@@ -13,10 +13,10 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run, running, with_gpu
 from endtoend.world import patch_daemons
-from provd.cluster.leave.guests import GuestMigration
+from provd.cluster.drain.migrate import GuestMigration
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
-from provd.operations.steps.update import reboot
+from provd.updates.steps import reboot
 from timeouts import TIMEOUT
 
 

@@ -6,7 +6,7 @@ from endtoend.cluster.test_replace import blockers
 from endtoend.command import provd
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, with_gpu
 from endtoend.world import patch_daemons
-from provd.cluster.status import own_guest
+from provd.proxmox.read import own_guest
 
 
 def hide_cards(patch):

@@ -15,9 +15,9 @@ from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
 from endtoend.updates.test_update import calls, places
 from endtoend.world import patch_daemons
-from provd.domain.cluster.schedule import Weekday
-from provd.operations import renew_cluster
+from provd.domain.updates.schedule import Weekday
 from provd.system import clock
+from provd.updates import rollout
 
 SCHEDULE = "/api/cluster/update/schedule"
 
@@ -47,7 +47,7 @@ async def last_run(world, result):
 
 
 def run_on_pve3(patch):
-    patch.setattr(renew_cluster, "runs_provd", lambda host: host.hostname == "pve3")
+    patch.setattr(rollout, "runs_provd", lambda host: host.hostname == "pve3")
 
 
 async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, monkeypatch):

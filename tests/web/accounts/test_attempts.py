@@ -3,8 +3,8 @@
 import trio
 import trio.testing
 
-from provd.cluster.account_login import AccountLogin
 from provd.domain.activity import Event
+from provd.proxmox.account_login import AccountLogin
 from provd.web.http.account_sign_in import AT_ONCE
 from provd.web.http.attempts import ALL_ATTEMPTS, ALL_SECONDS, OWN_ATTEMPTS, OWN_SECONDS, Attempts
 from web.accounts.account_lab import alert

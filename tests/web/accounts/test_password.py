@@ -5,17 +5,18 @@ import logging
 import pytest
 import trio
 
-from cluster.served_cluster import NET, PASSWORD
 from deploy.lab.cluster.state import Account
-from provd.cluster.account_login import AccountLogin
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Outcome, Stage
+from provd.proxmox.account_login import AccountLogin
 from provd.store import operations
-from provd.store.cluster import departures, node_readings
+from provd.store.cluster import departures
+from provd.store.monitoring import node_readings
 from provd.web.http import account_sign_in
+from proxmox.served_cluster import NET, PASSWORD
 from web.accounts.account_lab import ANNA, ANNAS_PASSWORD, ROOT_PASSWORD, alert, has_form
 from web.page_lab import end, host_in, register
 

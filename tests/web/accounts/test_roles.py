@@ -2,15 +2,15 @@
 
 import pytest
 
-from cluster.served_cluster import PASSWORD, served_cluster
-from provd.cluster.account_login import AccountLogin
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event
 from provd.domain.roles import Role
-from provd.store.cluster import accounts
+from provd.proxmox.account_login import AccountLogin
+from provd.store.admin import accounts
 from provd.web.app import create_app
 from provd.web.http.auth import Authenticator
 from provd.wiring import open_parts
+from proxmox.served_cluster import PASSWORD, served_cluster
 from web.accounts.account_lab import ANNA, ANNAS_PASSWORD, Lab, has_form, started
 
 OTHER = ":".join(["AB"] * 32)

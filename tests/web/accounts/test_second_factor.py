@@ -3,10 +3,11 @@
 import pytest
 
 from deploy.lab.cluster.api_access import RECOVERY_KEY, YUBICO_OTP
-from provd.cluster.account_login import AccountLogin
-from provd.cluster.api.member import Ticket
 from provd.domain.activity import Event
-from provd.store.cluster import members, node_readings
+from provd.proxmox.account_login import AccountLogin
+from provd.proxmox.api.client import Ticket
+from provd.store.cluster import nodes
+from provd.store.monitoring import node_readings
 from provd.web.http import account_sign_in, attempts
 from provd.web.http.auth import COOKIE
 from provd.web.http.sign_in import HALF_LOGIN_COOKIE
@@ -90,7 +91,7 @@ async def test_a_node_that_is_removed_between_the_steps_gets_no_code(lab):
     with lab.cluster.edit() as state:
         state.faults.peer_down = ["pve1"]
     browser = await halfway(lab)
-    await lab.parts.store.write(lambda db: members.forget(db, ["pve2"]))
+    await lab.parts.store.write(lambda db: nodes.forget(db, ["pve2"]))
     assert (await browser.enter("123456")).status_code == 503
     assert lab.logins == [("pve2", "root@pam")]
 

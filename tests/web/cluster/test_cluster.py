@@ -11,20 +11,21 @@ import pytest
 import trio
 from attrs import define, evolve
 
-from cluster.served_cluster import NET, TOKEN, served_cluster
 from deploy.lab.cluster import Cluster
-from provd.cluster.status.monitor import ClusterSnapshot
+from provd.cluster.monitor import ClusterSnapshot
 from provd.config.provisioning import load_config
 from provd.domain.checks import Result, blocked
 from provd.domain.hosts import Mac
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import operations
-from provd.store.cluster import departures, renewals
+from provd.store.cluster import departures
 from provd.store.database import now
+from provd.store.updates import rollouts
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
+from proxmox.served_cluster import NET, TOKEN, served_cluster
 
 EVIL = """<img src=x onerror="alert(1)">'"&"""
 
@@ -217,7 +218,7 @@ async def renew(parts: Parts) -> Operation:
     )
 
     def write(db: Any) -> Operation:
-        renewals.start(db, [host.id], started_by="a test", restart_guests=False, window=None, at=now())
+        rollouts.start(db, [host.id], started_by="a test", restart_guests=False, window=None, at=now())
         return operations.decide(db, operations.open_(db, host, Kind.REBUILD, "a test", now()), Outcome.DONE)
 
     return await parts.store.write(write)

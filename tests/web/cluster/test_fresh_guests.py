@@ -4,7 +4,7 @@ import pytest
 import trio
 import trio.testing
 
-from provd.cluster.status import monitor
+from provd.cluster import monitor
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
 from provd.store import operations

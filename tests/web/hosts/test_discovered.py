@@ -3,7 +3,7 @@
 import pytest
 
 from provd.domain.hosts import Mac
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import activity, hosts
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts

@@ -4,15 +4,15 @@ from functools import partial
 
 import pytest
 
-from provd.cluster.status.member_machines import MemberMachines
+from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
-from provd.domain.machines.hardware import Link
-from provd.domain.machines.identity import Identity
-from provd.store import hosts, leftovers
-from provd.store.cluster import member_machines
-from provd.store.machines import identities
+from provd.proxmox.read.node_machines import MemberMachines
+from provd.store import hosts, unfinished_steps
+from provd.store.baremetal import identities
+from provd.store.cluster import node_machines
 from web.page_lab import Page, app_of, host_in, html, register
 
 ADDRESS = {"cidr": "192.0.2.21/24", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
@@ -36,7 +36,7 @@ async def edit(parts, host, **body):
 async def add_member(parts, name, mac=None, address="192.0.2.5"):
     links = (Link("eno1", Mac.parse(mac)),) if mac else ()
     member = MemberMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
-    await parts.store.write(partial(member_machines.put, member=member))
+    await parts.store.write(partial(node_machines.put, member=member))
 
 
 async def test_changes_only_what_is_given(parts):
@@ -106,5 +106,5 @@ async def test_a_busy_host_cannot_be_edited(parts):
 async def test_an_incomplete_rebuild_keeps_the_name(parts):
     host = await host_in(parts, State.FAILED)
     await add_member(parts, "pve2", "52:54:00:00:00:99")
-    await parts.store.write(lambda db: leftovers.put(db, host.id, "return_guests", "Guests are away."))
+    await parts.store.write(lambda db: unfinished_steps.put(db, host.id, "return_guests", "Guests are away."))
     assert "not complete" in (await edit(parts, host, hostname="pve9"))[1]["detail"]

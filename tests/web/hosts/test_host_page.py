@@ -10,18 +10,18 @@ import pytest
 from attrs import evolve
 
 from provd.domain.activity import Level, NewActivity
+from provd.domain.baremetal.hardware import Disk, Hardware, Link
 from provd.domain.checks import Result
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import Discovery, Host, HostId, HostOptions, Mac, OperationId, StaticAddress
 from provd.domain.lifecycle import Fact, State
-from provd.domain.machines.hardware import Disk, Hardware, Link
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.operations.registration import HostDefinition
+from provd.provisioning.hosts.register import HostDefinition
 from provd.store import hosts
+from provd.store.baremetal import hardware
 from provd.store.database import timestamp
 from provd.store.host_changes import Change
-from provd.store.machines import hardware
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of, rebuild_dialog

@@ -4,9 +4,9 @@ from datetime import timedelta
 
 from attrs import evolve
 
+from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
-from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.domain.operations import Outcome
 from provd.domain.text.secrets import Secret
 from provd.store import hosts

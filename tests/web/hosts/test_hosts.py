@@ -9,22 +9,22 @@ import pytest
 import trio.testing
 from werkzeug.datastructures import MultiDict
 
-from provd.cluster.changes import ClusterAdmin
 from provd.domain.activity import Level
+from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.lifecycle import Fact, State
-from provd.domain.machines.identity import HostIdentity, Identity, parse_label
 from provd.domain.text.secrets import Secret
+from provd.proxmox.admin import ClusterAdmin
 from provd.store import hosts
+from provd.store.baremetal import identities
 from provd.store.database import Db
-from provd.store.machines import identities
 from provd.web import rendering
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
-from provd.web.hosts import all_hosts as hosts_page
-from provd.web.hosts.all_hosts import SORTS, Choice, natural
 from provd.web.hosts.host import note_of, notes_of
 from provd.web.json_views import View
+from provd.web.overview import page as hosts_page
+from provd.web.overview.page import SORTS, Choice, natural
 from web.page_lab import EVIL, Page, get, host_in, html, note, register
 
 

@@ -5,7 +5,7 @@ from ipaddress import ip_address
 import pytest
 from attrs import evolve
 
-from provd.cli.status import described
+from provd.cli.monitoring.status import described
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
 from provd.domain.health import Contact, Reading
@@ -13,8 +13,9 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.store import hosts, images, operations, steps
-from provd.store.cluster import node_readings, renewals
 from provd.store.database import now
+from provd.store.monitoring import node_readings
+from provd.store.updates import rollouts
 from provd.web.words import prose
 from web.page_lab import EVIL, Page, active, app_of, end, get, host_in, html, snapshot_of
 
@@ -93,7 +94,7 @@ async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
     first, second = [await host_in(parts, State.READY, f"pve{number}", number) for number in (1, 2)]
     assert (await (await get(parts, "/api/status")).get_json())["renewal"] is None
     await parts.store.write(
-        lambda db: renewals.start(
+        lambda db: rollouts.start(
             db, [second.id], started_by="me", restart_guests=False, window=None, at=now()
         )
     )

@@ -11,7 +11,7 @@ from provd.domain.errors import ConfigError, Conflict, Invalid, NotFound, StoreE
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store import activity
-from provd.store.auth import User
+from provd.store.admin.auth import User
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
 from provd.store.host_changes import Fleet

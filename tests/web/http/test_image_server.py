@@ -18,11 +18,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from trio.testing import MockClock
 
+from provd.baremetal.images.composite_file import CompositeFile, Extent
+from provd.baremetal.images.downloads import Downloads, Progress
+from provd.baremetal.images.installer_access import Served
 from provd.domain.errors import BadImage
 from provd.domain.hosts import HostId, OperationId
-from provd.images.composite_file import CompositeFile, Extent
-from provd.images.downloads import Downloads, Progress
-from provd.images.installer_access import Served
 from provd.web.http import image_server, sendfile
 from provd.web.http.image_server import Address, serve
 from provd.web.http.sendfile import in_page_cache

@@ -10,16 +10,16 @@ from hypothesis import strategies as st
 
 from provd.domain.errors import BadDocument, Invalid
 from provd.domain.hosts import HostOptions
-from provd.operations.rebuild import RebuildRequest
-from provd.operations.registration import HostDefinition
-from provd.operations.renew_cluster import RenewalRequest
-from provd.operations.start_wipe import WipeRequest
+from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.rebuild.start import RebuildRequest
+from provd.provisioning.wipe.start import WipeRequest
+from provd.updates.rollout import RenewalRequest
+from provd.web.baremetal.images import ImportRequest, RetryRequest, UploadRequest
 from provd.web.http.request_bodies import (
     OptionsRequest,
     PasswordRequest,
     parse_body,
 )
-from provd.web.images import ImportRequest, RetryRequest, UploadRequest
 
 BODIES = [
     OptionsRequest,

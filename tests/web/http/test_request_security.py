@@ -12,7 +12,7 @@ from provd.domain.activity import Event
 from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store import activity
-from provd.store.auth import User
+from provd.store.admin.auth import User
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
 from provd.store.host_changes import Fleet

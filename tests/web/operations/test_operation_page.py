@@ -10,23 +10,24 @@ import httpx
 import pytest
 import trio
 
-from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.domain.activity import Activity, Event, Level, NewActivity
-from provd.domain.cluster.snapshot import NodeFacts
+from provd.domain.baremetal.wipe import Wipe
+from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, Fact, State
-from provd.domain.machines.wipe import Wipe
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
-from provd.operations.leftovers import dismiss
-from provd.profile.restore.archive import Entry, unpack
-from provd.profile.restore.settings import Settings
-from provd.store import activity, leftovers, operations, profile_steps
-from provd.store.cluster import departures, rejoins, snapshots
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, unpack
+from provd.operations.unfinished import dismiss
+from provd.proxmox.ssh.temporary_key import KEY_LIVES
+from provd.store import activity, operations, unfinished_steps
+from provd.store.baremetal import wipes
+from provd.store.cluster import departures, rejoins
 from provd.store.cluster.rejoins import Retry
 from provd.store.host_changes import Change
-from provd.store.machines import wipes
+from provd.store.host_os import config_backup, profile_steps
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http.server import listen, serve
@@ -497,7 +498,7 @@ async def test_an_operation_without_recorded_steps_has_its_phases(parts):
 
 async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
     host = await host_in(parts, State.READY)
-    await parts.store.write(lambda db: leftovers.put_failure(db, host.id, "profile", EVIL))
+    await parts.store.write(lambda db: unfinished_steps.put_failure(db, host.id, "profile", EVIL))
     for path in ("/ops/1", "/hosts/1"):
         text = Page(await html(parts, path)).text
         assert EVIL in text
@@ -524,9 +525,9 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
     host = await host_in(parts, State.READY)
 
     def take(change):
-        snapshot = snapshots.add(change.db, host.id, 1, NodeFacts(), change.at)
-        snapshots.set_tree(change.db, snapshot, tree)
-        snapshots.pin(change.db, host.id, snapshot)
+        snapshot = config_backup.add(change.db, host.id, 1, NodeFacts(), change.at)
+        config_backup.set_tree(change.db, snapshot, tree)
+        config_backup.pin(change.db, host.id, snapshot)
 
     system = Settings({"etc/hosts": Entry.of("text")})
     async with parts.old_system.snapshots.saving(system) as tree:

@@ -5,9 +5,12 @@ from ipaddress import ip_address, ip_interface
 
 from attrs import evolve
 
-from provd.domain.cluster.servers import Role, Server
+from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import ZFS, Content
-from provd.domain.forecast.result import (
+from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.domain.hosts import StaticAddress
+from provd.domain.provisioning.layout import Layout
+from provd.domain.recovery.forecast.result import (
     BackupPlace,
     Cause,
     Effect,
@@ -21,14 +24,11 @@ from provd.domain.forecast.result import (
     VolumeForecast,
     Way,
 )
-from provd.domain.hosts import StaticAddress
-from provd.domain.installation.layout import Layout
-from provd.domain.machines.hardware import Disk
-from provd.forecast.sheet.facts import ClusterFacts, NodeFacts
-from provd.preflight.sheet.sheet import SheetFacts
-from provd.store.cluster import forecasts
+from provd.provisioning.manual_install.sheet.sheet import SheetFacts
+from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
+from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now
-from provd.store.recovery.recovery import Kind, Place
+from provd.store.recovery import forecast
 from web.page_lab import register
 
 AT = now() - timedelta(hours=3)
@@ -150,4 +150,4 @@ def cluster(results):
 async def store(parts, results, server_type="compute"):
     for number, one in enumerate(results, start=1):
         await register(parts, one.node, number, server_type)
-    await parts.store.write(lambda db: forecasts.replace_all(db, results))
+    await parts.store.write(lambda db: forecast.replace_all(db, results))

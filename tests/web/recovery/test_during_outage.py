@@ -7,8 +7,8 @@ from attrs import evolve
 
 from provd.domain.lifecycle import State
 from provd.store import hosts
-from provd.store.cluster import forecasts
 from provd.store.database import now, timestamp
+from provd.store.recovery import forecast
 from web.page_lab import Page, html
 from web.stored_cluster import open_cluster, see
 
@@ -38,8 +38,8 @@ async def test_results_that_counted_on_the_dead_node_are_stale_until_the_next_ch
     page = await recovery(parts)
     assert "none" not in page.all("data-risk")
     assert "for pve1, pve2: pve3 went offline after the last check" in page.text
-    again = [evolve(one, at=now()) for one in parts.store.read(forecasts.everyone).values()]
-    await parts.store.write(lambda db: forecasts.replace_all(db, again))
+    again = [evolve(one, at=now()) for one in parts.store.read(forecast.everyone).values()]
+    await parts.store.write(lambda db: forecast.replace_all(db, again))
     assert [one.node for one in parts.forecasts.current() if one.problem] == ["pve3"]
 
 
@@ -59,7 +59,7 @@ async def test_a_result_from_before_a_new_system_asks_for_no_backup(parts, state
         )
         hosts.set_state(db, 3, state, now() - timedelta(minutes=20))
         at = now() - timedelta(minutes=minutes)
-        forecasts.replace_all(db, [evolve(one, at=at) for one in forecasts.everyone(db).values()])
+        forecast.replace_all(db, [evolve(one, at=at) for one in forecast.everyone(db).values()])
 
     await parts.store.write(write)
     await see(parts)

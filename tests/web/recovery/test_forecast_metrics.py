@@ -4,9 +4,9 @@ from datetime import UTC, datetime
 
 from attrs import evolve
 
-from forecast.duty_lab import guest, volume
-from provd.domain.forecast.result import Effect, Failure, NodeForecast, Origin, Scenario, Severity
+from provd.domain.recovery.forecast.result import Effect, Failure, NodeForecast, Origin, Scenario, Severity
 from provd.web.recovery.metrics import forecast_metrics
+from recovery.forecast.duty_lab import guest, volume
 
 
 def samples(name, **scenario):

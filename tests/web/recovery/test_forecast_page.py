@@ -7,13 +7,13 @@ import pytest
 from attrs import evolve
 
 from provd.config.provisioning import load_config
-from provd.domain.forecast.gaps import gaps_of
-from provd.domain.forecast.result import Cause, NodeForecast, Origin, Reason
-from provd.domain.forecast.words import summary
+from provd.domain.recovery.forecast.gaps import gaps_of
+from provd.domain.recovery.forecast.result import Cause, NodeForecast, Origin, Reason
+from provd.domain.recovery.forecast.words import summary
 from provd.domain.roles import Role
-from provd.forecast.service import Forecasts
+from provd.recovery.forecast.service import Forecasts
 from provd.web.http import auth
-from provd.web.recovery.rows import bar
+from provd.web.recovery.forecast_rows import bar
 from provd.wiring import open_parts
 from web.page_lab import EVIL, Page, config_in, get, html
 from web.recovery.made_up import AT, NO_INSTALLER, guest, homelab, node, store

@@ -4,16 +4,16 @@ import pytest
 from attrs import evolve
 
 from cli.advice import Text, commands_in, problem_of
-from operations.test_snapshots import member as member
-from preflight.test_sheet import FILES
-from provd.cli.members.recovery_sheet import print_recovery_sheet
-from provd.domain.forecast.result import NodeForecast, Severity
+from host_os.config_backup.test_daily import member as member
+from provd.cli.recovery.runbook import print_recovery_sheet
+from provd.domain.recovery.forecast.result import NodeForecast, Severity
 from provd.domain.text.secrets import Secret
-from provd.forecast.sheet.facts import NodeFacts
-from provd.forecast.sheet.sheet import recovery_sheet, without_credentials
-from provd.preflight.sheet.sheet import SheetFacts
-from provd.store.cluster import forecasts
-from provd.store.recovery.recovery import Kind, Place, put_place
+from provd.provisioning.manual_install.sheet.sheet import SheetFacts
+from provd.recovery.runbook.facts import NodeFacts
+from provd.recovery.runbook.sheet import recovery_sheet, without_credentials
+from provd.store.admin.self_backup import Kind, Place, put_place
+from provd.store.recovery import forecast
+from provisioning.manual_install.test_sheet import FILES
 from web.page_lab import HASH, Page, get, html
 from web.recovery.made_up import AT, NAS, PROVD, cluster, homelab, node
 
@@ -103,7 +103,7 @@ async def test_each_form_has_the_stored_facts_and_no_secret(member, capsys):
     await member.take()
     place = evolve(NAS, location=f"https://me:{secret}@nas/dump?token={secret}")
     result = evolve(homelab()[0], backup_places=(place,), problem=secret)
-    await parts.store.write(lambda db: forecasts.replace_all(db, [result]))
+    await parts.store.write(lambda db: forecast.replace_all(db, [result]))
     copy = Place(name="/mnt/a/provd", kind=Kind.DIRECTORY, taken_at=AT, problem=secret)
     await parts.store.write(lambda db: put_place(db, copy))
     sheet = await (await get(parts, "/api/recovery/sheet")).get_json()

@@ -4,17 +4,19 @@ from datetime import timedelta
 
 from attrs import evolve
 
-from provd.domain.cluster.kernels import Kernel
-from provd.domain.cluster.schedule import Opening, Run, RunResult
-from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
-from provd.domain.cluster.updates import Package, Updates
 from provd.domain.errors import Reason
 from provd.domain.health import Contact, Reading
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.steps import StepRow
+from provd.domain.updates.kernels import Kernel
+from provd.domain.updates.packages import Package, Updates
+from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
+from provd.domain.updates.schedule import Opening, Run, RunResult
 from provd.store import operations, steps
-from provd.store.cluster import members, node_readings, renewals, schedule, update_results
+from provd.store.cluster import nodes
 from provd.store.database import now
+from provd.store.monitoring import node_readings
+from provd.store.updates import results, rollouts, schedule
 from web.stored_cluster import add_nodes
 
 OLD, NEW = "6.17.2-1-pve", "6.17.4-2-pve"
@@ -45,8 +47,8 @@ async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, strang
     names = [*(host.hostname for host in hosts), *strangers]
 
     def write(db):
-        seen = members.RememberedMember(name="", address="127.0.0.1", fingerprint="", seen_at=at)
-        members.remember(db, [evolve(seen, name=name) for name in names])
+        seen = nodes.RememberedMember(name="", address="127.0.0.1", fingerprint="", seen_at=at)
+        nodes.remember(db, [evolve(seen, name=name) for name in names])
         node_readings.replace_all(db, dict.fromkeys(names, Reading(contact=contact, pools_at=at)))
 
     await parts.store.write(write)
@@ -55,7 +57,7 @@ async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, strang
 
 def _start(db, hosts, at):
     ids = [host.id for host in hosts]
-    renewals.start(db, ids, started_by="anna", restart_guests=True, window=None, at=at, kind=Kind.UPDATE)
+    rollouts.start(db, ids, started_by="anna", restart_guests=True, window=None, at=at, kind=Kind.UPDATE)
 
 
 async def past_update(parts, hosts, days_ago, result=RESULT, failure=""):
@@ -65,10 +67,10 @@ async def past_update(parts, hosts, days_ago, result=RESULT, failure=""):
         for host in hosts[:1] if failure else hosts:
             operation = operations.open_(db, host, Kind.UPDATE, "anna", at)
             at += timedelta(minutes=8)
-            update_results.put(db, operation.id, result)
+            results.put(db, operation.id, result)
             ending = (Outcome.FAILED, Reason(failure)) if failure else (Outcome.DONE, UNEXPLAINED)
             operations.close(db, operation.id, *ending, at)
-        renewals.end(db, at)
+        rollouts.end(db, at)
 
     await parts.store.write(write)
 

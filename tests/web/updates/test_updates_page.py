@@ -7,16 +7,16 @@ import trio
 from attrs import evolve
 from trio.testing import wait_all_tasks_blocked
 
-from provd.absence.guest_plan import GuestPlan
+from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.plan import GuestPlan
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.placement import Placement, Way
-from provd.domain.cluster.update_results import GuestResult, Interruption
-from provd.domain.cluster.updates import Package
 from provd.domain.health import Contact
-from provd.domain.installation.profile import Profile
+from provd.domain.provisioning.profile import Profile
 from provd.domain.roles import Role
-from provd.preflight.restart_preview import KEEP_SECONDS, PLAN_SECONDS, RestartPreviews
-from provd.store.cluster import renewals
+from provd.domain.updates.packages import Package
+from provd.domain.updates.results import GuestResult, Interruption
+from provd.store.updates import rollouts
+from provd.updates.restart_preview import KEEP_SECONDS, PLAN_SECONDS, RestartPreviews
 from provd.web.http import auth
 from provd.web.updates import history
 from provd.web.updates.pending import guest_words
@@ -167,7 +167,7 @@ async def test_a_rollout_shows_the_step_of_each_node(parts, path):
     assert "1 of 2 nodes, running" in (await look(parts)).text
     assert page.all("data-renewal") == ["POST /pause", "DELETE ", "DELETE /hosts/2"]
     assert not {"pending-1", "open-update"} & set(page.all("id"))
-    await parts.store.write(lambda db: renewals.pause(db, "anna paused it"))
+    await parts.store.write(lambda db: rollouts.pause(db, "anna paused it"))
     assert "POST /resume" in (await look(parts, path)).all("data-renewal")
 
 

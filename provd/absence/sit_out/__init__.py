@@ -1,1 +1,0 @@
-"""Whether guests can sit out the installation of their node, and where their backups go."""

@@ -1,0 +1,88 @@
+"""Checks that need the network, repeated while provd runs."""
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+import trio
+
+from provd.admin.doctor.addresses import check_url, is_ip_address, is_loopback_url, judge_clock
+from provd.admin.doctor.clock import check_clock
+from provd.baremetal.pxe import interfaces
+from provd.config.provisioning import Config
+from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.store.database import now
+
+KEY = "server.public_url"
+REQUEST_SECONDS = 20.0
+RETRY_SECONDS, REPEAT_SECONDS = 30.0, 3600.0
+"""Pause after a failure, and after a success."""
+SETTLE_SECONDS = 0.5
+"""Changes of the network come in bursts."""
+
+
+class BackgroundChecks:
+    def __init__(self, config: Config, clock_difference: Callable[[], Awaitable[timedelta | None]]) -> None:
+        """`clock_difference` returns how far the cluster's clock is ahead of ours, if known."""
+        self._url = config.server.public_url
+        # For trying provd out on one machine.
+        self._is_local = not config.pxe.enabled and is_loopback_url(self._url)
+        # Behind some routers, a machine cannot reach itself by its public address.
+        self._failure = blocked if _is_direct(config) else warning
+        self._clock_difference = clock_difference
+        self.public_url = ok(KEY, f"Hosts use {self._url}.")
+        self.clock = ok("clock", "The clock was not checked yet.")
+        self.clock_compared_at: datetime | None = None
+        """When `clock` was compared with the cluster, if it was."""
+
+    async def watch(self) -> None:
+        """Repeat them until cancelled."""
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(self._watch_url)
+            while True:
+                self.clock = await self._check_clock()
+                await trio.sleep(_pause_after(self.clock))
+
+    async def _watch_url(self) -> None:
+        """Also whenever an address of this machine changes."""
+        with interfaces.changes() as changed:
+            while True:
+                self.public_url = await self._check_url()
+                with trio.move_on_after(_pause_after(self.public_url)):
+                    await changed()
+                    await trio.sleep(SETTLE_SECONDS)
+
+    async def _check_url(self) -> Check:
+        right = ok(KEY, f"Hosts use {self._url}.")
+        if self._is_local:
+            return right
+        with trio.move_on_after(REQUEST_SECONDS):
+            for check in await check_url(KEY, self._url, None, running=True, health=True):
+                if check.result is Result.BLOCKED:
+                    return self._failure(KEY, check.message, check.evidence, check.advice)
+            return right
+        return self._failure(KEY, f"{self._url} did not respond in {REQUEST_SECONDS:.0f} s.")
+
+    async def _check_clock(self) -> Check:
+        difference = await self._clock_difference()
+        self.clock_compared_at = now() if difference is not None else None
+        if difference is not None:
+            return judge_clock(-difference.total_seconds(), "the cluster")
+        if self._is_local or (found := check_clock()).result is Result.UNKNOWN:
+            return ok("clock", "There is no cluster to compare the clock with.")
+        return found
+
+
+def _pause_after(check: Check) -> float:
+    return REPEAT_SECONDS if check.result is Result.OK else RETRY_SECONDS
+
+
+def _is_direct(config: Config) -> bool:
+    """Whether hosts reach the public URL as provd does, without a router or a proxy in between."""
+    url, subnet = urlsplit(config.server.public_url), config.pxe.subnet
+    if not config.pxe.enabled or subnet is None:
+        return False
+    on_lan = is_ip_address(url.hostname or "") and ip_address(url.hostname or "") in subnet
+    is_own_port = url.scheme == "http" and (url.port or 80) == config.server.listen_port
+    return is_loopback_url(config.server.public_url) or (on_lan and is_own_port)

@@ -1,0 +1,138 @@
+"""What the replies to a test DISCOVER mean for machines that should boot from provd.
+
+Firmware chooses among offers by the same rules (EDK2's PxeBcDhcp4.c, iPXE's dhcp.c).
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from ipaddress import IPv4Address, IPv4Network
+from urllib.parse import urlsplit
+
+from provd.baremetal.pxe.dhcp.probe import Offer, Server
+from provd.domain.checks import Check, blocked, ok, warning
+
+CHECK = "DHCP"
+
+
+def judge(
+    servers: Sequence[Server], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
+) -> Iterator[Check]:
+    """`own` are the addresses of this machine, `servers` all that replied on `interface`."""
+    dhcp = [server for server in servers if any(offer.address for offer in server.offers)]
+    if not dhcp:
+        yield blocked(
+            CHECK,
+            f"No DHCP server replied to a test DISCOVER on {interface}. Without an address, machines cannot "
+            "boot from the network.",
+            advice="Enable DHCP for this network in your router, and check cable and VLAN. A server that "
+            "only serves known MAC addresses does not reply to this test.",
+        )
+    for server in servers:
+        yield from judge_one(server, own, subnet)
+    if len(dhcp) > 1:
+        yield warning(
+            CHECK,
+            f"{len(dhcp)} DHCP servers assign addresses: {', '.join(map(name_of, dhcp))}.",
+            advice="Keep only one of them on this network, unless they are a failover pair.",
+        )
+
+
+def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
+    gives = [offer for offer in server.offers if offer.address]
+    proxies = [offer for offer in server.offers if offer.proxy]
+    if gives:
+        yield from judge_dhcp(server, gives, own, subnet)
+    if proxies:
+        yield judge_proxy(server, proxies, own)
+    if not gives and not proxies:
+        yield warning(
+            CHECK,
+            f"{name_of(server)} sends offers with neither an address nor option 60, which firmware ignores.",
+            advice="Identify the machine by its MAC address and check its DHCP settings.",
+        )
+
+
+def judge_dhcp(
+    server: Server, gives: Sequence[Offer], own: Collection[IPv4Address], subnet: IPv4Network
+) -> Iterator[Check]:
+    yield ok(
+        CHECK, f"{name_of(server)} assigns addresses.", f"offered {listed(str(o.address) for o in gives)}"
+    )
+    outside = [str(offer.address) for offer in gives if offer.address not in subnet]
+    if outside:
+        yield warning(
+            CHECK,
+            f"{name_of(server)} assigns {listed(outside)}, which is not in {subnet} (pxe.subnet).",
+            advice="Correct pxe.subnet or pxe.interface: provd may be connected to another network.",
+        )
+    # UEFI then asks that server on port 4011 and gives up (PXE-E18, PXE-E55).
+    if any(o.vendor_class.startswith("PXEClient") and not o.vendor_options for o in gives):
+        yield blocked(
+            CHECK,
+            f"{name_of(server)} sends option 60 = PXEClient with its addresses, so UEFI firmware expects "
+            "a boot server there and never contacts provd.",
+            advice="Remove option 60 (vendor class identifier) from that DHCP server.",
+        )
+    ours = [offer for offer in gives if offer.boot_file and target_of(offer, server) in own]
+    foreign = [offer for offer in gives if offer.boot_file and offer not in ours]
+    if ours:
+        yield ok(CHECK, f"{name_of(server)} directs machines to provd.", files_of(ours, server))
+    if foreign:
+        yield warning(
+            CHECK,
+            f"{name_of(server)} names its own boot file (options 66 and 67), {files_of(foreign, server)}. "
+            "Some firmware prefers it and never contacts provd.",
+            advice="Remove network boot, next-server and options 66 and 67 from that DHCP server, or let "
+            "them name provd.",
+        )
+    names = {offer.server_name for offer in gives if offer.server_name and not offer.boot_file}
+    if names - {str(address) for address in own}:
+        yield warning(
+            CHECK,
+            f"{name_of(server)} names {listed(names)} as boot server (option 66), without a boot file.",
+            advice="Remove option 66 from that DHCP server, unless something else needs it.",
+        )
+
+
+def judge_proxy(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Address]) -> Check:
+    files = files_of([offer for offer in proxies if offer.boot_file], server)
+    if server.source in own:
+        return ok(CHECK, "provd replies as proxy-DHCP server.", f"{name_of(server)} {files}".rstrip())
+    return blocked(
+        CHECK,
+        f"{name_of(server)} is another proxy-DHCP server{f' and offers {files}' if files else ''}. Machines "
+        "boot from whichever server replies first.",
+        advice="Disable network boot there (dnsmasq: `dhcp-range=…,proxy`; also FOG, WDS, netboot.xyz or "
+        "another provd), or move it to another network.",
+    )
+
+
+def target_of(offer: Offer, server: Server) -> IPv4Address | None:
+    """The server of the boot file: from its URL, else `siaddr`, else option 66, else the DHCP server.
+
+    None for a host name, which is not resolved here.
+    """
+    try:
+        if "://" in offer.boot_file:
+            return IPv4Address(urlsplit(offer.boot_file).hostname or "")
+        if offer.next_server is not None:
+            return offer.next_server
+        return IPv4Address(offer.server_name) if offer.server_name else offer.server or server.source
+    except ValueError:
+        return None
+
+
+def files_of(offers: Iterable[Offer], server: Server) -> str:
+    return listed(
+        offer.boot_file
+        if "://" in offer.boot_file
+        else f"{offer.boot_file} on {target_of(offer, server) or offer.server_name}"
+        for offer in offers
+    )
+
+
+def name_of(server: Server) -> str:
+    return f"{server.source} ({server.mac})" if server.mac else str(server.source)
+
+
+def listed(words: Iterable[str]) -> str:
+    return ", ".join(dict.fromkeys(words))

@@ -1,0 +1,144 @@
+"""The doctor inside the daemon: runs the checks one at a time, rate limited, and keeps the last report."""
+
+from collections.abc import Callable, Mapping, Sequence
+from datetime import datetime, timedelta
+from functools import partial
+from ipaddress import IPv4Address, IPv4Network
+from urllib.parse import urlsplit
+
+import trio
+from attrs import evolve, frozen
+
+from provd.admin.doctor.checks import LISTENING, REMOTE, examine, in_thread, own_address
+from provd.admin.doctor.power import check_power
+from provd.admin.doctor.router_snippets import BootServer, Snippet, snippets
+from provd.admin.doctor.runner import Probe
+from provd.admin.doctor.storage import Images
+from provd.baremetal.power.control import PowerControl
+from provd.baremetal.pxe.ipxe.loaders import Loaders, load_loaders
+from provd.config.provisioning import Config, ProxmoxSection
+from provd.domain.baremetal.architectures import Architecture
+from provd.domain.checks import Check
+from provd.domain.errors import ConfigError, Conflict, Refused
+from provd.system import clock
+
+PAUSE = 10.0
+"""Seconds between two runs: each sends broadcasts to the LAN."""
+
+RECENT = timedelta(minutes=1)
+"""A fault report uses results up to this age."""
+
+USUAL_FILES = {Architecture.BIOS: "undionly.kpxe", Architecture.X64: "snponly.efi"}
+"""For router settings when no loader is installed."""
+
+
+class TooSoon(Refused):
+    """The last run has just ended. Try again in `seconds`."""
+
+    def __init__(self, seconds: float) -> None:
+        self.seconds = int(seconds) + 1
+        super().__init__(f"the last check has just ended; try again in {self.seconds} s")
+
+
+@frozen
+class Report:
+    at: datetime
+    checks: Sequence[Check]
+
+
+class Doctor:
+    """`loader_url` returns the folder of the loaders for UEFI HTTP boot; empty: there is none.
+
+    `cluster` returns the member that provd uses, which need not be in the configuration.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        environ: Mapping[str, str],
+        *,
+        images: Images | None = None,
+        loaders: Loaders | None = None,
+        loader_url: Callable[[], str] = str,
+        power: PowerControl | None = None,
+        cluster: Callable[[], ProxmoxSection] | None = None,
+    ) -> None:
+        self._cluster = cluster
+        self.last: Report | None = None
+        self.busy = False
+        self._config = config
+        self._environ = environ
+        self._images = images
+        self._loaders = loaders
+        self._loader_url = loader_url
+        self._more = (
+            [] if power is None else [Probe(name="power", seconds=REMOTE, run=partial(check_power, power))]
+        )
+        self._next = -1.0
+        self._passive: Report | None = None
+        self._passive_lock = trio.Lock()
+
+    async def examine(self) -> Report:
+        """Run all checks now. Raises `Conflict` while they run already, and `TooSoon`. Safe to cancel."""
+        if self.busy:
+            raise Conflict("the checks are running already; their results follow in a few seconds")
+        if (wait := self._next - trio.current_time()) > 0:
+            raise TooSoon(wait)
+        self.busy = True
+        try:
+            self.last = await self._run(LISTENING, self._more)
+            return self.last
+        finally:
+            self.busy = False
+            self._next = trio.current_time() + PAUSE
+
+    async def recent(self) -> Report:
+        """The last report if it is recent. Otherwise one without test packet and power drivers."""
+        async with self._passive_lock:
+            for report in (self.last, self._passive):
+                if report is not None and abs(clock.now() - report.at) < RECENT:
+                    return report
+            self._passive = await self._run(None, ())
+            return self._passive
+
+    async def _run(self, listening: float | None, more: Sequence[Probe]) -> Report:
+        config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
+        checks = await examine(
+            config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
+        )
+        return Report(clock.now(), checks)
+
+    async def snippets(self) -> Sequence[Snippet]:
+        return await in_thread(router_snippets, self._config, self._loaders, self._loader_url())
+
+
+def router_snippets(
+    config: Config, loaders: Loaders | None = None, loader_url: str = ""
+) -> Sequence[Snippet]:
+    """For this configuration; none if provd's address on the LAN is unknown."""
+    address = own_address(config) or parse_ipv4(urlsplit(config.server.public_url).hostname or "")
+    if address is None:
+        return ()
+    server = BootServer(
+        address=address,
+        subnet=config.pxe.subnet or IPv4Network(f"{address}/24", strict=False),
+        files=files_of(config, loaders),
+        script_url=f"{config.server.public_url.rstrip('/')}/ipxe/${{mac:hexhyp}}",
+        loader_url=loader_url,
+    )
+    return snippets(server)
+
+
+def files_of(config: Config, loaders: Loaders | None) -> Mapping[Architecture, str]:
+    try:
+        known = loaders or load_loaders(config.pxe.loader_dir, config.pxe.loaders)
+    except ConfigError:
+        return USUAL_FILES
+    return {kind: loader.name for kind, loader in known.usual.items()} or USUAL_FILES
+
+
+def parse_ipv4(host: str) -> IPv4Address | None:
+    try:
+        return IPv4Address(host)
+    except ValueError:
+        return None

@@ -1,0 +1,256 @@
+"""This machine: its network interface, its ports and which processes use them, and its privileges."""
+
+import errno
+import os
+import socket
+import sys
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from enum import StrEnum
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network
+from pathlib import Path
+
+import psutil
+from attrs import evolve, frozen
+
+from provd.baremetal.pxe.interfaces import address_in, find
+from provd.domain.checks import Check, Result, blocked, ok, warning
+from provd.domain.errors import ConfigError
+from provd.system.installation import how_to_grant, in_docker
+
+CAP_NET_BIND_SERVICE, CAP_NET_RAW = 10, 13
+"""Their bits in capabilities(7)."""
+PRIVILEGED_PORTS = 1024
+
+
+class Transport(StrEnum):
+    UDP = "udp"
+    TCP = "tcp"
+
+
+@frozen(kw_only=True)
+class Port:
+    """A port that provd listens on."""
+
+    transport: Transport
+    address: str
+    number: int
+    purpose: str
+
+    def __str__(self) -> str:
+        return f"{self.transport.upper()} port {self.number} ({self.purpose})"
+
+
+@frozen(kw_only=True)
+class Holder:
+    name: str
+    pid: int | None
+    """None: this user cannot see it."""
+
+    def __str__(self) -> str:
+        return f"{self.name} (pid {self.pid})" if self.pid else self.name
+
+
+# --- interface ------------------------------------------------------------------------------------
+
+
+def lan_address(name: str, subnet: IPv4Network) -> IPv4Interface | Check:
+    """The address of the interface in `subnet`, or a blocked check."""
+    try:
+        interface = find(name)
+        address = address_in(interface, subnet)
+    except (ConfigError, OSError) as exc:
+        advice = "Correct pxe.interface or pxe.subnet, or give the interface an address."
+        return blocked("interface", f"{exc}.", advice=advice)
+    if not interface.up:
+        advice = f"Check its cable, or run `ip link set {name} up`."
+        return blocked("interface", f"{name} is down or has no carrier.", advice=advice)
+    return address
+
+
+def check_interface(name: str, subnet: IPv4Network) -> Iterator[Check]:
+    address = lan_address(name, subnet)
+    if isinstance(address, Check):
+        yield address
+        return
+    yield ok("interface", f"{name} is up with address {address}.")
+    if address.network != subnet:
+        yield warning(
+            "interface",
+            f"{name} has {address}, but pxe.subnet is {subnet}.",
+            advice=f"If the network is {address.network}, set pxe.subnet to it.",
+        )
+
+
+# --- ports ----------------------------------------------------------------------------------------
+
+
+def check_port(port: Port, daemon: Collection[int]) -> Check:
+    """`daemon` are the processes of provd itself."""
+    outcome = bind(port)
+    if outcome is None:
+        return ok("ports", f"{port} is free.")
+    if outcome == errno.EADDRNOTAVAIL:
+        sentence = f"{port}: this machine has no address {port.address}."
+        return blocked("ports", sentence, advice="Correct it in provisioning.yaml.")
+    return judge_holders(port, holders(port), daemon, certain=outcome == errno.EADDRINUSE)
+
+
+def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
+    """Like `check_port`, for the port that provd can share with a DHCP server.
+
+    `pid` is the process whose capabilities count. See provd/baremetal/pxe/dhcp/sockets.py.
+    """
+    check = check_port(port, daemon)
+    if check.result is not Result.BLOCKED:
+        return check
+    others = ", ".join(map(str, holders(port)))
+    if bind(evolve(port, address="255.255.255.255"), share=True) is None:
+        return ok("ports", f"{port} is shared with {others}, which also receives relayed requests.")
+    if may(pid, CAP_NET_RAW):
+        return ok("ports", f"{port} is used exclusively by {others}; provd listens on a raw socket.")
+    advice = "Let it share the port (dnsmasq: bind-interfaces)"
+    if not in_docker():  # The image's Python can only get the capability that its file names.
+        advice += f", or give provd CAP_NET_RAW: {how_to_grant('CAP_NET_RAW')}"
+    return blocked("ports", f"{port} is used exclusively by {others}.", advice=f"{advice}.")
+
+
+def judge_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
+    """`certain`: the port is in use. Otherwise this user was not allowed to try it."""
+    if any(holder.pid in daemon for holder in found):
+        return ok("ports", f"provd listens on {port}.")
+    advice = f"Run as root: ss -lnp --{port.transport} 'sport = :{port.number}'"
+    if not found and certain:
+        return warning("ports", f"{port} is in use by an unknown process.", advice=advice)
+    if not found:
+        return ok("ports", f"{port} is free, as far as this user can see.")
+    others = ", ".join(map(str, found))
+    if not certain or any(holder.pid is None for holder in found):
+        return warning("ports", f"{port} is used by {others}, which may be provd itself.", advice=advice)
+    advice = "Stop that program, or let it use another port: provd cannot share this one."
+    return blocked("ports", f"{port} is used by {others}.", advice=advice)
+
+
+def bind(port: Port, *, share: bool = False) -> int | None:
+    """Bind the port as provd would, and close it again. Returns the errno, or None.
+
+    Only the kernel knows whether two programs on one port collide: the other may be bound to another
+    interface (libvirt's dnsmasq on virbr0).
+    """
+    kind = socket.SOCK_DGRAM if port.transport is Transport.UDP else socket.SOCK_STREAM
+    with socket.socket(socket.AF_INET6 if ":" in port.address else socket.AF_INET, kind) as sock:
+        try:
+            # For TCP: ignore old connections in TIME_WAIT.
+            if share or port.transport is Transport.TCP:
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            if share:
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+            sock.bind((port.address, port.number))
+            if port.transport is Transport.TCP:
+                sock.listen(1)
+        except OSError as exc:
+            return exc.errno
+    return None
+
+
+def holders(port: Port) -> Sequence[Holder]:
+    """The programs with a socket on that port and address, on any interface."""
+    addresses = {"0.0.0.0", "::", port.address}
+    found = [
+        pid
+        for address, number, pid in sockets(port.transport)
+        if number == port.number and (address in addresses or port.address in ("0.0.0.0", "::"))
+    ]
+    return [Holder(name=name_of(pid), pid=pid) for pid in dict.fromkeys(found)]
+
+
+def sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
+    """Address, port and process of each listening socket."""
+    try:
+        connections = psutil.net_connections(transport)
+    except FileNotFoundError:
+        with suppress(FileNotFoundError):  # Newer kernels hide /proc/self/net too.
+            yield from own_sockets(transport)
+        return
+    for each in connections:
+        if each.laddr and each.status in (psutil.CONN_LISTEN, psutil.CONN_NONE):
+            yield each.laddr.ip, each.laddr.port, each.pid
+
+
+def own_sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
+    """The same without /proc/net, which systemd's ProcSubset=pid hides. Only our own have a process id."""
+    ours = set()
+    for entry in Path("/proc/self/fd").iterdir():
+        with suppress(OSError):
+            ours.add(str(entry.readlink()))
+    for row in Path(f"/proc/self/net/{transport}").read_text().splitlines()[1:]:
+        # proc(5): number, local address, remote address, state, …, inode. Hexadecimal, as in memory.
+        _, local, _, state, *more = row.split()
+        if state in ("07", "0A"):
+            address, port = local.split(":")
+            pid = os.getpid() if f"socket:[{more[5]}]" in ours else None
+            yield str(IPv4Address(int.from_bytes(bytes.fromhex(address), sys.byteorder))), int(port, 16), pid
+
+
+def name_of(pid: int | None) -> str:
+    if pid is None:
+        return "a process that this user cannot see"
+    try:
+        return psutil.Process(pid).name()
+    except psutil.Error:
+        return "a process that has ended"
+
+
+def lock_holders(lock: Path) -> Collection[int]:
+    """The processes with an flock(2) on that file: provd, for the lock of its state directory.
+
+    Empty if the file or /proc/locks cannot be read, as under systemd's ProcSubset=pid.
+    """
+    try:
+        inode = lock.stat().st_ino
+        lines = Path("/proc/locks").read_text().splitlines()
+    except OSError:
+        return frozenset()
+    # "1: FLOCK  ADVISORY  WRITE 4711 fe:00:1234 0 EOF". Btrfs has several numbers for one device, so
+    # only the inode is compared.
+    rows = [line.split() for line in lines]
+    return frozenset(
+        int(row[4])
+        for row in rows
+        if len(row) > 5 and row[1] == "FLOCK" and row[5].rpartition(":")[2] == str(inode)
+    )
+
+
+# --- privileges -----------------------------------------------------------------------------------
+
+
+def check_privileges(pid: int, name: str, ports: Collection[int]) -> Check:
+    """Whether the process `pid` may listen on `ports`. The sentence calls it `name`."""
+    low = sorted(port for port in ports if port < lowest_free_port())
+    wanted = ", ".join(map(str, low))
+    check = "privileges"
+    if not low:
+        return ok(check, f"{name} needs none for its ports.")
+    if may(pid, CAP_NET_BIND_SERVICE):
+        return ok(check, f"{name} may listen on ports {wanted}.")
+    return blocked(
+        check,
+        f"{name} may not listen on ports {wanted}: it lacks CAP_NET_BIND_SERVICE.",
+        advice=f"As a service: {how_to_grant('CAP_NET_BIND_SERVICE')}. "
+        f"Otherwise run it as root, or `sysctl net.ipv4.ip_unprivileged_port_start={low[0]}`.",
+    )
+
+
+def may(pid: int, capability: int) -> bool:
+    """Whether the process has the effective capability. Raises `OSError` if it has ended."""
+    status = Path(f"/proc/{pid}/status").read_text().splitlines()
+    effective = next((line.split()[1] for line in status if line.startswith("CapEff:")), "0")
+    return bool(int(effective, 16) >> capability & 1)
+
+
+def lowest_free_port() -> int:
+    """The first port that needs no capability (ip(7)); systemd's ProcSubset=pid hides the setting."""
+    try:
+        return int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text())
+    except OSError:
+        return PRIVILEGED_PORTS

@@ -1,0 +1,69 @@
+"""A provd that is locked out, or whose state is older than its copies, changes no machine.
+
+Only evidence counts. A cluster that does not respond takes nothing away, because provd has to bring it back.
+"""
+
+from contextlib import suppress
+from math import inf
+
+import trio
+from attrs import define, field
+
+from provd.admin.self_backup import lockout
+from provd.admin.self_backup.survival import OUTDATED_ADVICE
+from provd.admin.self_backup.write import Copies
+from provd.domain.errors import StoreError
+from provd.store.admin.authority import Authority
+
+FRESH_SECONDS = 30.0
+"""How long a look counts. A machine asks several times while it boots."""
+SURVEY_SECONDS = 3.0
+"""Then all members are searched for copies, so one that hangs does not use up the time of the look."""
+
+LOCKED_OUT = (
+    f"{lockout.MESSAGE} {lockout.ADVICE} Cancel its operations first. If no node runs any more, restart provd"
+)
+OUTDATED = f"provd has found copies of a newer state, so it changes no machine. {OUTDATED_ADVICE}".rstrip(".")
+
+
+@define(eq=False)
+class CheckedAuthority(Authority):
+    copies: Copies
+    _looked_at: float = field(init=False, default=-inf)
+    _looked_with: object = field(init=False, default=None)
+    """The credentials of that look. New ones can show more."""
+    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+
+    @property
+    def refusal(self) -> str:
+        if self.copies.lockout.is_locked_out:
+            return LOCKED_OUT
+        return OUTDATED if self.copies.state.is_outdated else ""
+
+    async def look(self) -> None:
+        async with self._looking:
+            credentials = self.copies.lockout.access.credentials
+            is_first = credentials != self._looked_with
+            if not is_first and trio.current_time() < self._looked_at + FRESH_SECONDS:
+                return
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(self.copies.lockout.look)
+                # The first request can come before `Copies` has looked by itself.
+                if is_first and self.copies.key is not None:
+                    await self._search_copies()
+            self._looked_at, self._looked_with = trio.current_time(), credentials
+
+    async def look_after_pause(self) -> None:
+        await self.look()
+        if self.copies.key is None and self.copies.admin.key is not None and not self.refusal:
+            await self._search_copies()
+
+    async def _search_copies(self) -> None:
+        with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
+            await self.copies.look(SURVEY_SECONDS)
+
+    async def save_copy(self) -> str:
+        try:
+            return await self.copies.secure()
+        except StoreError as exc:
+            return str(exc)

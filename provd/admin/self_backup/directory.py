@@ -1,0 +1,122 @@
+"""The copies in a directory of provd's machine, such as the mount of a NAS."""
+
+import errno
+import filecmp
+import os
+import re
+import shutil
+from collections.abc import Callable, Collection
+from pathlib import Path
+from typing import TypeVar
+
+import trio
+
+from provd.admin.self_backup.contents import require_room
+from provd.admin.self_backup.file_format import is_copy, owner_of
+from provd.domain.disks.file_systems import is_on_network
+from provd.domain.errors import StoreError
+from provd.proxmox.read.services import server_of
+from provd.system.files import sync_path
+from provd.system.installation import in_docker
+from provd.system.threads import lane
+
+T = TypeVar("T")
+
+MARKER = ".provd-copies"
+"""Without it, the directory is only the empty mount point of a share."""
+MOUNTS = Path("/proc/self/mounts")
+SECONDS = 900.0
+FIRST_SECONDS = 20.0
+SILENT = "it does not respond"
+
+
+async def prepare(directory: Path) -> None:
+    """Mark a directory that the owner has named. Raises `StoreError`."""
+    await _in_thread(directory, (directory / MARKER).touch, FIRST_SECONDS)
+
+
+async def list_copies(directory: Path, seconds: float) -> dict[str, int]:
+    """The size of each, by name. Raises `StoreError`."""
+
+    def read() -> dict[str, int]:
+        _require_mounted(directory)
+        return {one.name: one.stat().st_size for one in directory.iterdir() if is_copy(one.name)}
+
+    return await _in_thread(directory, read, seconds)
+
+
+async def fetch_copy(directory: Path, name: str, target: Path) -> None:
+    """Raises `StoreError`."""
+    draft = trio.Path(target.with_name(name))  # A thread that wakes up late must not write to `target`.
+    await _in_thread(directory, lambda: shutil.copyfile(directory / name, draft), SECONDS)
+    await draft.replace(target)
+
+
+async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bool:
+    """Returns whether the directory is on another machine. Raises `StoreError`."""
+
+    def put() -> bool:
+        _require_mounted(directory)
+        require_room(directory, copy.stat().st_size)
+        draft = directory / f"provd-{owner_of(copy.name)}.partial"
+        try:
+            shutil.copyfile(copy, draft)
+            with draft.open("rb") as written:
+                os.fsync(written.fileno())
+                os.posix_fadvise(written.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            if not filecmp.cmp(copy, draft, shallow=False):
+                raise StoreError("the copy differs when it is read back")
+            draft.replace(directory / copy.name)
+        finally:
+            draft.unlink(missing_ok=True)
+        sync_path(directory)
+        for name in replaced:
+            (directory / name).unlink(missing_ok=True)
+        return is_remote(directory.resolve(), MOUNTS.read_text(errors="replace"))
+
+    return await _in_thread(directory, put, SECONDS)
+
+
+def is_remote(directory: Path, mounts: str) -> bool:
+    """A second disk, or a directory that a container gets from its node, dies with the machine."""
+    return is_on_network(_mount_of(directory, mounts)[2])
+
+
+async def read_server(directory: Path) -> str:
+    """The address or name of its file server. Empty: it has no single one. Raises `StoreError`."""
+
+    def read() -> str:
+        _require_mounted(directory)
+        source, _, _, *options = _mount_of(directory.resolve(), MOUNTS.read_text(errors="replace"))
+        address = re.search(r"(?:^|,)addr=([^,%]+)", ",".join(options))
+        return address[1] if address else server_of(source)
+
+    return await _in_thread(directory, read, FIRST_SECONDS)
+
+
+def _mount_of(directory: Path, mounts: str) -> list[str]:
+    rows = [line.split(" ") for line in mounts.splitlines()]
+    by_target = {Path(row[1].replace(r"\040", " ")): row for row in rows}
+    return next((by_target[one] for one in (directory, *directory.parents) if one in by_target), ["", "", ""])
+
+
+def _require_mounted(directory: Path) -> None:
+    if not (directory / MARKER).exists():
+        raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
+
+
+async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> T:
+    """A share whose server is down can block a thread for ever. A caller in a hurry does not wait for it."""
+    if seconds <= FIRST_SECONDS and lane(directory).is_stuck:
+        raise StoreError(SILENT)
+    try:
+        with trio.fail_after(seconds):
+            return await lane(directory).run(work)
+    except trio.TooSlowError as exc:
+        raise StoreError(SILENT) from exc
+    except OSError as exc:
+        allow = f"Allow it with `systemctl edit provd`: ReadWritePaths=-{directory} under [Service]"
+        advice = [allow] if exc.errno == errno.EROFS else []
+        if in_docker() and exc.errno in (errno.EROFS, errno.ENOENT, errno.EACCES):
+            advice = ["Mount it into the container, as `provd manual docker` describes"]
+        raise StoreError(f"provd cannot write there: {exc.strerror}", advice=advice) from exc

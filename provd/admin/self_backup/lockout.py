@@ -1,0 +1,118 @@
+"""Notices that the cluster refuses both of provd's credentials, as it does after a takeover."""
+
+from contextlib import suppress
+from enum import Enum, auto
+
+import trio
+from attrs import define, field
+
+from provd.cluster.connect.revoke import Verifier
+from provd.cluster.monitor import ClusterMonitor
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import OutsideFailed
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.api.client import LoginRefused, Member
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.store.cluster import departures
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.host_changes import Fleet
+from provd.system.http_client import open_client
+from provd.system.keys import KeyPair
+
+SECONDS = 10.0
+"""For all members. A machine may be waiting, and a member takes 3 s to refuse a token."""
+HEAD_START = 1.0
+"""Seconds in which only the first member is asked."""
+EVERY = 60.0
+
+MESSAGE = (
+    "The cluster refuses provd's API token and its SSH key. Most likely another provd has taken over with "
+    "the recovery key. This one makes no more copies, and changes no machine."
+)
+ADVICE = (
+    "Shut this provd down. If there is no other one, run `provd cluster disconnect --force`, and connect "
+    "the cluster again."
+)
+
+
+class Verdict(Enum):
+    ACCEPTED = auto()
+    REFUSED = auto()
+    NO_QUORUM = auto()
+    """The member accepts the token, but can have missed a takeover."""
+
+
+@define(eq=False)
+class Lockout:
+    access: ClusterAccess
+    connection: ClusterConnection
+    monitor: ClusterMonitor
+    verifier: Verifier
+    fleet: Fleet
+    _refused: object = field(init=False, default=None)
+    """The credentials that were refused last."""
+
+    @property
+    def is_locked_out(self) -> bool:
+        return self._refused == self.access.credentials
+
+    async def serve(self) -> None:
+        """Look after each check of the cluster that has found no quorum, and while provd is locked out."""
+        seen = None
+        while True:
+            changed = self.fleet.change_signal.next()
+            if (last := self.monitor.last) is not None and last is not seen:
+                seen = last
+                cluster = last.survey.cluster if last.survey is not None else None
+                if last.failure or cluster is None or not cluster.quorate or self.is_locked_out:
+                    await self.look()
+            with trio.move_on_after(EVERY):
+                await changed.wait()
+
+    async def look(self) -> bool:
+        """A refusal counts unless another member disproves it. Without a response, nothing changes."""
+        known = self.access.credentials
+        if known.token is None or known.key is None:
+            return False
+        if verdicts := await self._ask_all(known.token, known.key):
+            is_refused = Verdict.REFUSED in verdicts and Verdict.ACCEPTED not in verdicts
+            was_known, self._refused = self.is_locked_out, known if is_refused else None
+            if self.is_locked_out and not was_known:
+                message = f"{MESSAGE} {ADVICE} The token was {known.token.name}"
+                await self.fleet.note_once(
+                    NewActivity(event=Event.RECOVERY_LOCKED_OUT, message=message, level=Level.ERROR)
+                )
+        return self.is_locked_out
+
+    async def _ask_all(self, token: ApiToken, key: KeyPair) -> set[Verdict]:
+        """A node that provd is installing has no say: it does not have the credentials yet."""
+        gone, verdicts = self.fleet.store.read(departures.gone), set[Verdict]()
+        members = [one for one in self.connection.remembered() if one.name.lower() not in gone]
+        undecided = trio.Event()
+
+        async def ask(member: RememberedMember) -> None:
+            if member is not members[0]:
+                with trio.move_on_after(HEAD_START):
+                    await undecided.wait()
+            with suppress(OutsideFailed):
+                verdicts.add(await self.ask(member, token, key))
+            if Verdict.ACCEPTED in verdicts:
+                nursery.cancel_scope.cancel(reason="one node is enough")
+            undecided.set()
+
+        with trio.move_on_after(SECONDS):
+            async with trio.open_nursery() as nursery:
+                for member in members:
+                    nursery.start_soon(ask, member)
+        return verdicts
+
+    async def ask(self, member: RememberedMember, token: ApiToken, key: KeyPair) -> Verdict:
+        """Raises `OutsideFailed` if the member does not tell."""
+        async with open_client(fingerprint=member.fingerprint) as client:
+            with suppress(LoginRefused):
+                api = Member.at(member.address, self.verifier.api_port, client)
+                await api.use_token(token)
+                status = await api.status()
+                return Verdict.ACCEPTED if status.name and status.quorate else Verdict.NO_QUORUM
+        return Verdict.ACCEPTED if await self.verifier.accepts_key(member, key) else Verdict.REFUSED

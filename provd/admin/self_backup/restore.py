@@ -1,0 +1,194 @@
+"""Takes over from a copy, while the daemon runs. Nothing is replaced before the copy is verified."""
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from datetime import datetime
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import trio
+from attrs import define, field, frozen
+
+from provd.admin.self_backup import swap
+from provd.admin.self_backup.contents import DATABASE, Contents, require_room
+from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, unpack
+from provd.admin.self_backup.history import History
+from provd.admin.self_backup.key import FIELD, CopyKey, KeyText, parse_recovery_key
+from provd.admin.self_backup.prepare_restore import Adoption
+from provd.admin.self_backup.search import borrow_access
+from provd.admin.self_backup.sources import Fetched, Sources
+from provd.admin.self_backup.write import Copies
+from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, Refused, StoreDamaged, StoreError
+from provd.proxmox.credentials.files import credentials_dir
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.database import now, open_store
+from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
+
+
+@frozen(kw_only=True)
+class RestoreRequest:
+    recovery_key: KeyText
+    """Or the whole file that has it."""
+    login: ConnectRequest | None = None
+    """For a provd that is not connected yet. It also works without quorum."""
+    uploaded: bool = False
+    """Use the uploaded file instead of the copies on the nodes."""
+    replace: bool = False
+    """Also if this provd has hosts, a history or copies of its own."""
+
+
+@frozen(kw_only=True)
+class Restored:
+    at: datetime
+    taken_at: datetime
+    source: str
+    notes: Sequence[str]
+
+
+@frozen(kw_only=True)
+class _Found:
+    sources: Sources | None = None
+    """None: the owner has uploaded a file."""
+    cluster: str = ""
+    """The one that provd has reached."""
+    contact: RememberedMember | None = None
+
+
+@define(eq=False)
+class Restorer:
+    contents: Contents
+    copies: Copies
+    connector: ClusterConnector
+    _is_decided: bool = field(init=False, default=False)
+
+    @property
+    def _work(self) -> Path:
+        return swap.work_dir(self.contents.config.paths.state_dir)
+
+    async def receive(self, offset: int, data: bytes) -> int:
+        """A piece of a file. Offset 0 begins a new one. Returns its size. Raises `Conflict`, `StoreError`."""
+        path = trio.Path(self._work / "upload")
+        async with self.copies.lock:
+            if offset and (not await path.exists() or (await path.stat()).st_size != offset):
+                raise Conflict("the upload was interrupted. Begin it again")
+            require_room(self._work, offset + 2 * len(data))
+            async with await path.open("ab" if offset else "wb") as file:
+                await file.write(data)
+        return offset + len(data)
+
+    async def restore(self, request: RestoreRequest, by: str, busy: Callable[[], str]) -> Restored:
+        """When it returns, the daemon starts again with the new state. `busy` says what would be interrupted.
+
+        Raises `Refused`, `OutsideFailed` and `StoreError`. Then only a new connection may remain.
+        """
+        key = parse_recovery_key(request.recovery_key)
+        async with self.copies.lock:
+            self._require_idle(busy)
+            try:
+                with TemporaryDirectory(dir=self._work) as work:
+                    adoption = await self._choose(await self._find(request, key, by), key, Path(work), by)
+                    notes = await adoption.prepare(replace=request.replace)
+                    self._place_sealing_key(adoption.unpacked / STATE_FILE_NAME)
+                    # No other task runs from here on.
+                    self._require_idle(busy)
+                    swap.decide(adoption.unpacked, swap.kept_dir(self._work.parent, adoption.at))
+                    self._is_decided = True
+                    self.contents.settings.build_again()
+            except StoreDamaged as exc:
+                raise Conflict(f"this provd cannot use the copy: {exc}") from exc
+            except OSError as exc:
+                raise StoreError(f"provd cannot prepare the copy, nothing has changed: {exc}") from exc
+        taken_at = adoption.summary.taken_at
+        return Restored(at=adoption.at, taken_at=taken_at, source=adoption.source, notes=notes)
+
+    def _require_idle(self, busy: Callable[[], str]) -> None:
+        if what := "the end of another recovery" if self._is_decided else busy():
+            raise Conflict(f"a recovery has to wait for {what}")
+
+    async def _find(self, request: RestoreRequest, key: CopyKey, by: str) -> _Found:
+        access, upload = self.contents.access, self._work / "upload"
+        if request.uploaded and not upload.exists():
+            raise Conflict("no file was uploaded")
+        if request.login is not None and access.credentials.key is None:
+            async with self.connector.log_in(request.login) as login:
+                if login.status.quorate:
+                    await self.connector.connect(login, by)
+                else:
+                    name, contact = login.status.name or "", login.member(now())
+                    if request.uploaded:
+                        return _Found(cluster=name, contact=contact)
+                    sources = await borrow_access(login, key, self.contents.config.ssh)
+                    return _Found(sources=sources, cluster=name, contact=contact)
+        if request.uploaded:
+            return _Found(cluster=self.contents.cluster_name)
+        state = self.copies.state
+        if not state.is_outdated and (not access.exists or access.credentials.key is None):
+            raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
+        if access.exists:
+            try:
+                await self.copies.connection.member()  # It learns the other members.
+            except ClusterFailed:
+                if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
+                    raise
+        sources = Sources(self.copies.admin.open_node, self.copies.members, state.directory)
+        return _Found(sources=sources, cluster=self.contents.cluster_name)
+
+    async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> Adoption:
+        """An outdated state gives way to the copies that it has not written, whatever their names say."""
+        if (sources := found.sources) is None:
+            return await self._unpack(found, None, key, work / "state", by)
+
+        async def take(name: str, newer_than: History | None) -> tuple[Fetched, Adoption]:
+            fetched = await sources.fetch_newest(key, work / "copy", newer_than)
+            return fetched, await self._unpack(found, fetched, key, work / name, by)
+
+        fetched, adoption = await take(
+            "state", self.copies.history if self.copies.state.is_outdated else None
+        )
+        if not self.copies.state.is_outdated:
+            with open_store(adoption.unpacked / DATABASE) as store:
+                history = store.read(lambda db: History.read(db, owner_of(fetched.name)))
+            if history.state.is_outdated:
+                with suppress(Refused):  # The recovered provd goes on offering them.
+                    _, adoption = await take("newer", history)
+        return adoption
+
+    async def _unpack(
+        self, found: _Found, fetched: Fetched | None, key: CopyKey, directory: Path, by: str
+    ) -> Adoption:
+        await trio.Path(directory).mkdir(mode=0o700)
+        file = fetched.file if fetched else self._work / "upload"
+        try:
+            summary = await trio.to_thread.run_sync(unpack, file, key, directory)
+        except BadCopy as exc:
+            field = FIELD if isinstance(exc, OtherKey) else "file"
+            raise Invalid(f"provd cannot use this file: {exc}", field) from exc
+        if found.cluster and summary.cluster not in ("", found.cluster):
+            raise Conflict(
+                f"the copy is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
+            )
+        return Adoption(
+            present=self.contents,
+            unpacked=directory,
+            summary=summary,
+            source=fetched.place if fetched else "a file",
+            skipped=fetched.skipped if fetched else [],
+            passed=fetched.passed if fetched else [],
+            contact=found.contact,
+            at=now(),
+            by=by,
+        )
+
+    def _place_sealing_key(self, copied: Path) -> None:
+        """A systemd credential wins over the file, and provd cannot change it."""
+        directory = credentials_dir(self.contents.environ)
+        if directory is None or not (directory / CREDENTIAL_NAME).exists():
+            return
+        if copied.read_bytes() != self.contents.seal.master:
+            raise Conflict(
+                f"the copy has its own database key. Remove the credential {CREDENTIAL_NAME} from the "
+                "systemd "
+                "unit, restart provd, and recover again"
+            )
+        copied.unlink()

@@ -1,0 +1,133 @@
+"""Looks for what another provd has left in the cluster."""
+
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager, suppress
+
+import trio
+from attrs import frozen
+
+from provd.admin.self_backup import nodes
+from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, read_summary
+from provd.admin.self_backup.key import FIELD, CopyKey
+from provd.admin.self_backup.sources import OTHER_KEY, Sources
+from provd.admin.self_backup.write import Copies
+from provd.cluster.connect.connect import RootLogin
+from provd.cluster.connect.ssh_ports import other_ports
+from provd.config.provisioning import SshSection
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, NeedsAnswer
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.credentials.others import Others, find_others, remove_others
+from provd.store.admin import self_backup
+from provd.store.host_changes import Change
+from provd.system.keys import KeyPair
+from provd.system.ports import listening
+from provd.system.ssh import Session, connect, learn_host_key
+
+PORT_SECONDS = 5.0
+
+
+@frozen(eq=False)
+class Search:
+    access: ClusterAccess
+    copies: Copies
+
+    async def offer_without_quorum(self, login: RootLogin) -> None:
+        """Raises `NeedsAnswer` if a connection is impossible now, but a recovery is not."""
+        with suppress(ClusterFailed):
+            if not login.status.quorate and await nodes.read_heads(login.root):
+                raise NeedsAnswer(
+                    f"the node {login.root.node_name} has no quorum, so provd cannot connect. But it has "
+                    "copies of a former provd.",
+                    FIELD,
+                    [f"To recover it, give its recovery key: `provd recovery restore {login.address}`"],
+                )
+
+    async def look(self) -> None:
+        """Save what other provds have in the cluster. Raises `ClusterFailed` if no member tells."""
+
+        async def read(session: Session) -> tuple[bool, Others]:
+            return bool(await self._foreign_copies(session)), await find_others(session, own)
+
+        own = self.access.credentials
+        found, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, read)
+        if not found:
+            raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
+        holders = tuple(name for name, (has_copies, _) in found.items() if has_copies)
+        access = tuple(dict.fromkeys(name for _, others in found.values() for name in others.names))
+
+        def save(change: Change) -> None:
+            before = self_backup.state(change.db)
+            self_backup.update(change.db, other_copies=holders, other_access=access)
+            if (holders or access) and (holders, access) != (before.other_copies, before.other_access):
+                things = [*access, *([f"copies on {', '.join(holders)}"] if holders else [])]
+                message = f"another provd has {', '.join(things)}. Recover or remove it on the page Recovery"
+                change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
+
+        await self.copies.fleet.change(save)
+
+    async def remove(self, by: str, *, with_copies: bool) -> Mapping[str, str]:
+        """Remove the access of other provds. Returns the nodes that were not cleaned, with the reason."""
+        own, turn = self.access.credentials, trio.Lock()
+
+        async def remove(session: Session) -> None:
+            async with turn:  # All members share users and keys.
+                await remove_others(session, await find_others(session, own), own)
+            if with_copies:
+                await nodes.remove_copies(session, await self._foreign_copies(session))
+
+        done, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, remove, 180.0)
+        if not done:
+            raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
+        message = f"{by} removed the access of other provds"
+        message += f", and their copies on {', '.join(done)}" if with_copies else ""
+        await self.copies.fleet.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
+        await self.look()
+        return problems
+
+    async def _foreign_copies(self, session: Session) -> list[str]:
+        """Without a key, provd cannot use those with its own ID either."""
+        own = self.copies.owner if self.copies.key is not None else ""
+        return [name for name in await nodes.list_copies(session) if owner_of(name) != own]
+
+
+async def _open_port(login: RootLogin, configured: int) -> int:
+    async def is_open(port: int) -> bool:
+        return bool(await listening([str(login.address)], [port], PORT_SECONDS))
+
+    if not await is_open(configured):
+        for port in await other_ports(login.root, configured):
+            if await is_open(port):
+                return port
+    return configured
+
+
+async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
+    """A cluster without quorum cannot add an SSH key, so this uses the one at the start of a copy.
+
+    Raises `Refused` and `ClusterFailed`.
+    """
+    seed, errors = b"", list[BadCopy]()
+    for head in await nodes.read_heads(login.root):
+        try:
+            seed = seed or read_summary(head, key).ssh_key
+        except BadCopy as exc:
+            errors.append(exc)
+    if not seed:
+        if errors and all(isinstance(one, OtherKey) for one in errors):
+            raise Invalid(OTHER_KEY, FIELD)
+        raise Conflict(f"{login.root.node_name} has no usable copy. Try another node, or a file")
+    # A holder that this node counts as offline may still answer.
+    addresses = {one.name: str(one.ip) for one in login.status.nodes if one.ip is not None}
+    addresses[login.root.node_name] = str(login.address)
+    port = await _open_port(login, ssh.port)
+
+    @asynccontextmanager
+    async def open_node(name: str) -> AsyncIterator[Session]:
+        # Any host key will do: nothing secret is sent, and the recovery key authenticates the copy.
+        host_key = await learn_host_key(addresses[name], port)
+        pair = KeyPair(seed, "of the former provd")
+        async with connect(addresses[name], port, ssh.user, pair, [host_key.line]) as session:
+            yield session
+
+    return Sources(open_node, sorted(addresses))

@@ -1,0 +1,95 @@
+"""Fetches the newest good copy for a recovery."""
+
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+import trio
+from attrs import frozen
+
+from provd.admin.self_backup import directory, nodes
+from provd.admin.self_backup.contents import require_room
+from provd.admin.self_backup.file_format import HEAD, BadCopy, OtherKey, copy_of, verify
+from provd.admin.self_backup.history import History
+from provd.admin.self_backup.key import FIELD, CopyKey
+from provd.domain.errors import Conflict, Invalid, StoreError
+from provd.domain.recovery.paused_replication import WITHOUT_PROVD
+
+OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
+
+START_NODES = f"Otherwise start the nodes that are off. {WITHOUT_PROVD}".rstrip(".")
+
+
+@frozen(kw_only=True)
+class Fetched:
+    file: Path
+    name: str
+    place: str
+    skipped: list[str]
+    """What the owner has to know."""
+    passed: list[tuple[str, str]]
+    """The name and place of copies that are damaged, or from an outdated state. They may be replaced."""
+
+
+@frozen
+class Sources:
+    open_node: nodes.OpenNode
+    members: Sequence[str]
+    share: str = ""
+    """The directory, if there is one."""
+
+    async def fetch_newest(self, key: CopyKey, target: Path, newer_than: History | None = None) -> Fetched:
+        """Write it to `target`. Raises `Refused` and `StoreError`."""
+        listed, problems = await self._list()
+        skipped = [f"{place} could not be searched: {problem}" for place, problem in problems.items()]
+        files = [
+            (name, place, length)
+            for place, found in listed.items()
+            for name, length in found.items()
+            if newer_than is None or newer_than.is_newer(name, place)
+        ]
+        copies = sorted((one for one in files if not one[0].endswith(HEAD)), reverse=True)
+        passed, with_other_key = list(newer_than.known if newer_than else ()), []
+        for name, place, length in copies:
+            require_room(target.parent, 2 * length)
+            problem = await self._fetch(name, place, length, target)
+            try:
+                if problem is None:
+                    await trio.to_thread.run_sync(verify, target, key)
+                    if (last := copy_of(max(files)[0])) > copies[0][0]:
+                        skipped.append(f"Skipped {last}: no node that has it could be reached")
+                    return Fetched(file=target, name=name, place=place, skipped=skipped, passed=passed)
+            except BadCopy as exc:
+                problem = str(exc)
+                with_other_key.append(isinstance(exc, OtherKey))
+                if not isinstance(exc, OtherKey):
+                    passed.append((name, place))
+            skipped.append(f"Skipped {name} on {place}: {problem}")
+        if with_other_key and all(with_other_key):
+            raise Invalid(OTHER_KEY, FIELD)
+        advice = [START_NODES] if problems.keys() - {self.share} else []
+        raise Conflict(
+            f"no node has a usable copy{' that is newer than this state' if newer_than else ''}",
+            evidence=skipped,
+            advice=["If you have a file, use that", *advice],
+        )
+
+    async def _list(self) -> tuple[dict[str, dict[str, int]], dict[str, str]]:
+        listed, problems = await nodes.on_each(self.open_node, self.members, nodes.list_copies)
+        if self.share:
+            try:
+                listed[self.share] = await directory.list_copies(Path(self.share), directory.FIRST_SECONDS)
+            except StoreError as exc:
+                problems[self.share] = str(exc)
+        return listed, problems
+
+    async def _fetch(self, name: str, place: str, length: int, target: Path) -> str | None:
+        """Returns the error."""
+        if place != self.share:
+            fetch = partial(nodes.fetch_copy, name=name, length=length, target=target)
+            return (await nodes.on_each(self.open_node, [place], fetch, nodes.TRANSFER_SECONDS))[1].get(place)
+        try:
+            await directory.fetch_copy(Path(place), name, target)
+        except StoreError as exc:
+            return str(exc)
+        return None

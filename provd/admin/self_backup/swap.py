@@ -1,0 +1,78 @@
+"""Puts a recovered state in the place of the present one, while the database is closed.
+
+A directory `recovery-TIME.new` in the state directory is the decision. Each step can be repeated, so the next
+start finishes a swap that was interrupted. The former state stays in `recovery-TIME/before`.
+"""
+
+import shutil
+from datetime import datetime
+from pathlib import Path
+
+from provd.admin.self_backup.file_format import stamp
+from provd.config.provisioning import PathsSection
+from provd.system.files import sync_path
+from provd.system.keys import STATE_FILE_NAME
+
+BEFORE = "before"
+_NOT_MOVED = "before-not-moved"
+_LOGS = ("-wal", "-shm")
+
+
+def work_dir(state_dir: Path) -> Path:
+    """For files that the next start deletes."""
+    path = state_dir / "recovery-work"
+    path.mkdir(mode=0o700, exist_ok=True)
+    return path
+
+
+def kept_dir(state_dir: Path, at: datetime) -> Path:
+    return state_dir / f"recovery-{stamp(at)}"
+
+
+def decide(prepared: Path, kept: Path) -> None:
+    """`prepared` has the new database, and the sealing key unless that is a systemd credential."""
+    (prepared / BEFORE).mkdir(mode=0o700)
+    (prepared / _NOT_MOVED).touch()
+    for path in (*prepared.rglob("*"), prepared):
+        sync_path(path)
+    prepared.rename(kept.with_suffix(".new"))
+    sync_path(kept.parent)
+
+
+def finish(paths: PathsSection) -> bool:
+    """Returns whether the state was replaced."""
+    state_dir, database = paths.state_dir, paths.database
+    shutil.rmtree(work_dir(state_dir), ignore_errors=True)
+    new = next(state_dir.glob("recovery-*.new"), None)
+    if new is None:
+        return False
+    if (new / _NOT_MOVED).exists():
+        # No copy has the archives, so they stay if they can still be read.
+        replaced = (database,) if _has_same_key(state_dir, new) else (database, paths.archives)
+        databases = (f"{one.name}{end}" for one in replaced for end in ("", *_LOGS))
+        _move([STATE_FILE_NAME, *databases], state_dir, new / BEFORE)
+        (new / _NOT_MOVED).unlink()
+        sync_path(new)
+    if (new / database.name).exists():
+        for end in _LOGS:  # A command may have created an empty database meanwhile.
+            (state_dir / f"{database.name}{end}").unlink(missing_ok=True)
+    _move([STATE_FILE_NAME, database.name], new, state_dir)
+    new.rename(new.with_suffix(""))
+    sync_path(state_dir)
+    return True
+
+
+def _has_same_key(state_dir: Path, new: Path) -> bool:
+    """A state without a key file has the systemd credential. The present key may have been moved already."""
+    if not (key := new / STATE_FILE_NAME).exists():
+        return True
+    present = (directory / STATE_FILE_NAME for directory in (state_dir, new / BEFORE))
+    return any(one.exists() and one.read_bytes() == key.read_bytes() for one in present)
+
+
+def _move(names: list[str], source: Path, target: Path) -> None:
+    for name in names:
+        if (source / name).exists():
+            (source / name).replace(target / name)
+    sync_path(target)
+    sync_path(source)

@@ -1,0 +1,28 @@
+"""What is missing in settings that are valid. The dashboard and `provd check-config` show it."""
+
+from provd.admin.settings.layers import layers_of
+from provd.config import first_start
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.checks import Check, ok, warning
+
+
+def unconfirmed_network() -> Check:
+    return first_start.unconfirmed_network("Network")
+
+
+def root_password(is_set: bool) -> Check:
+    if is_set:
+        return ok("Root password", "New hosts get the password that was set.")
+    return first_start.no_root_password("Root password")
+
+
+def example_values(config: Config, server_types: ServerTypes) -> Check:
+    by_file = {config.source: layers_of(config, {}).ignored, server_types.path: server_types.ignored}
+    if found := [f"{', '.join(keys)} in {file}" for file, keys in by_file.items() if keys]:
+        return warning(
+            "Example values",
+            f"provd ignores these values, because they are those of the example: {'; '.join(found)}.",
+            advice="Remove them from the file, or replace them with your own.",
+        )
+    return ok("Example values", "The files have none.")

@@ -1,0 +1,99 @@
+"""The rules that stored settings have in addition to those of the files.
+
+Only a file may have what reads files or runs programs on provd's machine.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+
+from provd.admin.settings.keys import NOTIFY, SERVER_TYPES
+from provd.baremetal.pxe import interfaces
+from provd.config.notify import NotifyTarget
+from provd.config.provisioning import Config, InstallSection
+from provd.config.server_types import ServerType
+from provd.domain.baremetal.power import Commands, host_driver_errors
+from provd.domain.errors import ConfigError, Invalid, Problem
+from provd.domain.provisioning.install_plan import RAIDS
+from provd.monitoring.notifications import webhook
+
+SERVICES = (
+    *("ntfy", "gotify", "tgram", "mailto", "discord", "slack", "matrix", "pover", "pbul", "signal"),
+    *("hassio", "mmost", "rocket", "nctalk", "gchat", "bark", "apprise", "json"),
+)
+"""Schemes of apprise, each also with an s for TLS. Others read key files or start programs."""
+PARAMETERS = frozenset(
+    {
+        *("token", "auth", "mode", "user", "pass", "password", "verify", "port", "format"),
+        *("from", "to", "cc", "bcc", "reply", "name", "smtp"),
+        *("priority", "tags", "topic", "thread", "channel", "sound", "silent", "click"),
+    }
+)
+"""Of apprise URLs. Others name templates and keys in files."""
+ONLY_IN_FILE = "is only possible in provisioning.yaml"
+
+
+def server_type_errors(types: Mapping[str, ServerType]) -> Iterator[Problem]:
+    for key, server_type in types.items():
+        for number, driver in enumerate(server_type.power):
+            here = (SERVER_TYPES, key, "power", number)
+            if isinstance(driver, Commands):
+                yield (*here, "driver"), "runs programs, which is only possible in server-types.yaml"
+            else:
+                yield from (((*here, *path), reason) for path, reason in host_driver_errors(driver))
+
+
+def target_errors(name: str, target: NotifyTarget) -> Iterator[Problem]:
+    here = (NOTIFY, name)
+    for key in ("url_file", "secret_file"):
+        if getattr(target, key) is not None:
+            yield (*here, key), ONLY_IN_FILE
+    if target.webhook is None:
+        if target.url is None:
+            yield (*here, "url"), "is missing"
+        elif reason := _url_error(target.url.reveal()):
+            yield (*here, "url"), reason
+    elif target.secret is None:
+        yield (*here, "secret"), "is missing"
+    else:
+        try:
+            webhook.parse_key(target.secret)
+        except Invalid as exc:
+            yield (*here, "secret"), str(exc)
+
+
+def _url_error(url: str) -> str:
+    """The reason does not quote the URL, which has secrets."""
+    scheme, _, rest = url.partition("://")
+    if not rest or "://" in rest or re.search(r"\s", url):
+        return "must be one apprise URL without spaces, like ntfys://ntfy.sh/TOPIC"
+    if scheme not in SERVICES and scheme.removesuffix("s") not in SERVICES:
+        return f"must begin with one of {', '.join(SERVICES)}. Another service {ONLY_IN_FILE}"
+    names = {pair.partition("=")[0] for pair in re.split("[&;?]", rest.partition("?")[2]) if pair}
+    if names - PARAMETERS:
+        return f"has a parameter that {ONLY_IN_FILE}. Possible here: {', '.join(sorted(PARAMETERS))}"
+    return ""
+
+
+def raid_errors(install: InstallSection) -> Iterator[Problem]:
+    levels = RAIDS[install.filesystem]
+    if levels and install.raid not in levels:
+        yield ("install", "raid"), f"must be one of {', '.join(levels)} for {install.filesystem}"
+
+
+def disk_count_errors(key: str, server_type: ServerType) -> Iterator[Problem]:
+    """Without `disks`, its hosts can name theirs, or keep those that they have."""
+    fewest = RAIDS[server_type.filesystem or "zfs"].get(server_type.raid or "", 0)
+    if 0 < len(server_type.disks) < fewest:
+        yield (SERVER_TYPES, key, "disks"), f"must have at least {fewest} disks for {server_type.raid}"
+
+
+def lan_errors(config: Config) -> Iterator[Problem]:
+    """This machine must have the interface, with an address in the subnet."""
+    name, subnet = config.pxe.lan
+    key = "interface"
+    try:
+        interface = interfaces.find(name)
+        key = "subnet"
+        interfaces.address_in(interface, subnet)
+    except ConfigError as exc:
+        yield ("pxe", key), str(exc)

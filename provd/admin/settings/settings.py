@@ -1,0 +1,289 @@
+"""Changes the stored settings: validates them together, saves them, and applies them."""
+
+import json
+import logging
+from collections.abc import Callable, Mapping, Sequence
+
+import trio
+from attrs import evolve
+
+from provd.admin.settings import keys, rules, sealing
+from provd.admin.settings.keys import Values, path_of
+from provd.admin.settings.layers import layers_of, stored_types
+from provd.admin.settings.own_address import has_moved, own_addresses, proposed_address, url_at
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.config.examples import has_example
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerType, ServerTypes
+from provd.config.yaml_types import typed
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import Conflict, Invalid, Problem
+from provd.domain.operations import TRAITS
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
+from provd.domain.text.secrets import Secret
+from provd.monitoring.notifications.notifier import Notifier, read_target
+from provd.store import hosts, operations
+from provd.store.admin import accounts, settings
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.system.keys import Seal
+from provd.system.password_hash import hash_password
+
+log = logging.getLogger("provd.settings")
+
+DEFAULT_TYPE_KEY = f"{keys.SERVER_TYPES}.default"
+DEFAULT_TYPE = {"display_name": "Proxmox VE node", "boot_disk": "system disk", "hostname_prefix": "pve"}
+PASSWORD_LENGTHS = range(8, 65)
+"""What Proxmox VE accepts."""
+IDLE_CHECK_SECONDS = 5.0
+WRITE_SECONDS = 30.0
+
+
+class Settings:
+    """It updates the `config`, `server_types` and `notifier` that all parts of the daemon share."""
+
+    def __init__(
+        self,
+        config: Config,
+        server_types: ServerTypes,
+        fleet: Fleet,
+        seal: Seal,
+        notifier: Notifier,
+        environ: Mapping[str, str],
+    ) -> None:
+        self.layers = layers_of(config, environ)
+        self.changed = ChangeSignal()
+        self._config = config
+        self._server_types = server_types
+        self._fleet = fleet
+        self._seal = seal
+        self._notifier = notifier
+        self._lock = trio.Lock()
+        self._is_urgent = False
+        usable, invalid = self.layers.usable(
+            sealing.open_settings(fleet.store.read(settings.everything), seal)
+        )
+        self.stored: Values = usable
+        """With their secrets."""
+        self.invalid = invalid
+        """The stored keys that provd ignores, each with the reason."""
+        for key, reason in invalid.items():
+            log.warning("ignoring the stored setting %s: %s", key, reason)
+        self.wanted = config
+        """The configuration that applies as soon as nothing is running."""
+        if self.stored:
+            self._apply(self.stored, self.layers.checked_config(self.stored), stored_types(self.stored))
+
+    async def add_default_type(self) -> None:
+        """Store a server type if there is none, so that hosts can be registered without a file."""
+        if DEFAULT_TYPE_KEY in self.invalid:  # It stays stored until an administrator decides.
+            return
+        if not self._server_types.current and not self._server_types.path.exists():
+            await self.change({DEFAULT_TYPE_KEY: DEFAULT_TYPE}, by="provd")
+
+    def file_of(self, key: str) -> str:
+        """The file that decides this key, so that a stored value has no effect. Empty: there is none."""
+        section, *name = path_of(key)
+        if section == keys.SERVER_TYPES:
+            return str(self._server_types.path) if name[0] in self._server_types.from_file else ""
+        line = self.layers.line_of(key)
+        return "" if line is None else f"{self.layers.document.source}:{line}"
+
+    async def change(self, changes: Values, *, by: str) -> None:
+        """Save all changes or none. None removes a key. Raises `Invalid` and `Conflict`."""
+        async with self._lock:
+            try:
+                stored = self._with(changes)
+                changed = [
+                    key for key in changes if changes[key] in EMPTY or stored[key] != self.stored.get(key)
+                ]
+                config, types = self._validate(stored, changed)
+            except InputErrors as exc:
+                raise Invalid(str(exc), show_path(exc.found[0][0]), exc.found) from exc
+
+            def write(change: Change) -> None:
+                rows = {row.key for row in settings.everything(change.db)}
+                if not (saved := [key for key in changed if key in stored or key in rows]):
+                    return
+                self._check_hosts(change.db, config, {**types, **self._server_types.from_file})
+                for key in saved:
+                    if key in stored:
+                        settings.put(change.db, sealing.seal_setting(key, stored[key], self._seal))
+                    else:
+                        settings.remove(change.db, key)
+                message = f"{by} changed the settings: {', '.join(saved)}"
+                change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
+
+            await self._fleet.change(write, deletes_secrets=True)
+            self.invalid = {key: reason for key, reason in self.invalid.items() if key not in changes}
+            self._apply(stored, config, types)
+            await self.end_account_sessions()
+
+    async def end_account_sessions(self) -> None:
+        """If the sign-in with accounts is off. Their roles stay."""
+        if not self._config.proxmox.sign_in:
+            with trio.fail_after(WRITE_SECONDS, shield=True):
+                await self._fleet.change(lambda change: accounts.sign_out(change.db))
+
+    async def propose(self, values: Values, *, by: str) -> None:
+        """Like `change`, for only those keys that neither a file nor an administrator has set."""
+        unset = (key for key in values if not self.file_of(key) and not self.layers.is_set(key, self.stored))
+        await self.change({key: values[key] for key in unset}, by=by)
+
+    async def use_ssh_port(self, port: int, *, by: str) -> None:
+        """It applies at once, so no operation may run. Raises `Invalid` if a file sets another one."""
+        config = self._config
+        if port != config.ssh.port:
+            await self.change({keys.SSH_PORT: str(port)}, by=by)
+            config.ssh.port = port
+            config.stored = {**config.stored, keys.SSH_PORT: self.stored[keys.SSH_PORT]}
+
+    async def set_root_password(self, password: Secret, *, by: str) -> None:
+        """Store the hash of the root password for new hosts."""
+        if len(password.reveal()) not in PASSWORD_LENGTHS:
+            reason = f"must have {PASSWORD_LENGTHS[0]} to {PASSWORD_LENGTHS[-1]} characters"
+            raise Invalid(f"password: {reason}", "password", [(("password",), reason)])
+        hashed = await trio.to_thread.run_sync(hash_password, password)
+        await self.change({keys.ROOT_HASH: hashed.reveal()}, by=by)
+
+    def proposed_network(self, interface: str | None = None) -> dict[str, str]:
+        """Interface, subnet and public URL for this machine. Only the URL if it has no address on a LAN."""
+        config = self.wanted
+        has_left = self.is_url_outdated and not self.file_of("pxe.subnet") and not proposed_address(config)
+        if interface is not None and (interface != config.pxe.interface or has_left):
+            config = evolve(config, pxe=evolve(config.pxe, interface=interface, subnet=None))
+        own = proposed_address(config)
+        lan = {"pxe.interface": own.interface, "pxe.subnet": str(own.address.network)} if own else {}
+        return {**lan, keys.PUBLIC_URL: url_at(config, own)}
+
+    @property
+    def is_url_outdated(self) -> bool:
+        return keys.PUBLIC_URL in self.stored and not self.file_of(keys.PUBLIC_URL) and has_moved(self.wanted)
+
+    async def confirm_network(self, chosen: Values | None = None, *, by: str) -> None:
+        """Turn network boot on. provd's proposal fills in what is neither `chosen` nor set."""
+        given = {key: value for key, value in (chosen or {}).items() if value not in EMPTY}
+        interface = given.get("pxe.interface")
+        proposed = self.proposed_network(str(interface) if interface else None)
+        if "pxe.subnet" not in {*proposed, *given} and not self.file_of("pxe.subnet"):
+            names = ", ".join(dict.fromkeys(own.interface for own in own_addresses())) or "none"
+            reason = f"needs an IPv4 address on a LAN, where provd listens. Interfaces with one: {names}"
+            raise Invalid(f"pxe.interface: {reason}", "pxe.interface", [(("pxe", "interface"), reason)])
+        subnet = proposed.get("pxe.subnet")
+        follows = self.is_url_outdated and subnet is not None and given.get("pxe.subnet", subnet) == subnet
+        if keys.PUBLIC_URL in self.stored and not follows:
+            del proposed[keys.PUBLIC_URL]
+        values = {
+            key: value for key, value in {"pxe.enabled": True, **proposed}.items() if not self.file_of(key)
+        }
+        await self.change({**values, **given}, by=by)
+
+    @property
+    def pending(self) -> list[str]:
+        """The saved keys that do not apply yet."""
+        found = {key for key in keys.WHEN_IDLE if self.stored.get(key) != self._config.stored.get(key)}
+        if self.layers.is_set(keys.PUBLIC_URL, self.stored):
+            return sorted(found)
+        moved = self.wanted.server.public_url != self._config.server.public_url
+        return sorted(found | {keys.PUBLIC_URL} if moved else found)
+
+    def build_again(self) -> None:
+        """End `wait_until_due` at once."""
+        self._is_urgent = True
+        self.changed.notify()
+
+    async def wait_until_due(self, busy: Callable[[], str]) -> Config:
+        """Return the new configuration when some keys are pending and nothing is `busy`."""
+        while True:
+            changed = self.changed.next()
+            if not self.layers.is_set(keys.PUBLIC_URL, self.stored):
+                self.wanted = self.layers.config(self.stored)  # The network can start later than provd.
+            if self._is_urgent or (self.pending and not busy()):
+                return self.wanted
+            with trio.move_on_after(IDLE_CHECK_SECONDS):
+                await changed.wait()
+
+    def _with(self, changes: Values) -> dict[str, object]:
+        stored = dict(self.stored)
+        problems: list[Problem] = []
+        for key, value in changes.items():
+            if reason := keys.why_not_stored(key):
+                problems.append((path_of(key), reason))
+            elif value in EMPTY:
+                stored.pop(key, None)
+            elif file := self.file_of(key):
+                problems.append((path_of(key), f"is set by {file}. Change it there, or remove it there"))
+            elif has_example(value):
+                problems.append((path_of(key), "has a value of the example. Use your own"))
+            else:
+                kind = ServerType if path_of(key)[0] == keys.SERVER_TYPES else str
+                stored[key] = typed(json.loads(json.dumps(value)), kind)
+                problems += sealing.restore_secrets(key, stored[key], self.stored.get(key))
+        if problems:
+            raise InputErrors(*problems)
+        return stored
+
+    def _validate(self, stored: Values, changed: Sequence[str]) -> tuple[Config, Mapping[str, ServerType]]:
+        config, types = self.layers.config(stored), stored_types(stored)
+        problems = list(rules.server_type_errors(types))
+        for name, server_type in types.items():
+            if f"{keys.SERVER_TYPES}.{name}" in changed:
+                problems += rules.disk_count_errors(name, server_type)
+        for name in keys.named(stored, keys.NOTIFY):
+            if not self.file_of(f"{keys.NOTIFY}.{name}"):
+                problems += rules.target_errors(name, config.notify[name])
+        if config.pxe.enabled and set(changed) & set(keys.NETWORK_BOOT) and not self.file_of("pxe.enabled"):
+            problems += rules.lan_errors(config)
+        if {"install.filesystem", "install.raid"} & set(changed) and not self.file_of("install.raid"):
+            problems += rules.raid_errors(config.install)
+        if problems:
+            raise InputErrors(*problems)
+        return config, types
+
+    def _check_hosts(self, db: Db, config: Config, types: Mapping[str, ServerType]) -> None:
+        """Every host keeps a valid plan, and a running rebuild keeps the plan that was checked."""
+        running = {one.host_id: one for one in operations.active(db) if TRAITS[one.kind].states}
+        for host in hosts.everyone(db):
+            old, new = self._server_types.of(host), types.get(host.server_type)
+            if old is not None and new is None:
+                raise Conflict(
+                    f"the server type {host.server_type} is in use. Give {host.hostname} another one first"
+                )
+            before, after = plan_or_reason(self._config, old, host), plan_or_reason(config, new, host)
+            if isinstance(after, str) and not isinstance(before, str):
+                raise Conflict(f"with these settings, {host.hostname} could not be installed: {after}")
+            if (
+                isinstance(before, InstallPlan)
+                and isinstance(after, InstallPlan)
+                and not before.root_password_hash
+            ):
+                before = evolve(before, root_password_hash=after.root_password_hash)  # It waits for one.
+            if (one := running.get(host.id)) and (before, _set_up(old)) != (after, _set_up(new)):
+                raise Conflict(
+                    f"{one.noun} {one.id} of {host.hostname} uses these settings. Save them when it has ended"
+                )
+
+    def _apply(self, stored: Values, wanted: Config, types: Mapping[str, ServerType]) -> None:
+        self.stored, self.wanted = stored, wanted
+        config = self._config
+        config.install, config.credentials = wanted.install, wanted.credentials
+        config.identity, config.notify, config.heartbeat = wanted.identity, wanted.notify, wanted.heartbeat
+        config.proxmox = evolve(config.proxmox, sign_in=wanted.proxmox.sign_in)
+        self._server_types.use_stored(types)
+        # Those of the file stay as they were read at the start.
+        self._notifier.use(
+            [
+                self._notifier.targets[name]
+                if self.file_of(f"{keys.NOTIFY}.{name}")
+                else read_target(name, one, None)
+                for name, one in config.notify.items()
+            ]
+        )
+        self.changed.notify()
+
+
+def _set_up(server_type: ServerType | None) -> object:
+    """What a host gets after its installation."""
+    return server_type and (server_type.gpu, server_type.profile)

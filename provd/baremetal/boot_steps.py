@@ -1,0 +1,64 @@
+"""Follows a machine from its network boot to the first contact of its new system.
+
+The machine's requests change the state of the host, and only that state decides what it boots.
+"""
+
+from functools import partial
+
+from attrs import evolve
+
+from provd.domain.activity import Event
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation
+from provd.operations.context import Context, Services
+from provd.operations.progress.timeline import MILESTONES
+from provd.operations.step import Step
+from provd.store import hosts
+from provd.store.baremetal import disk_selections
+from provd.store.host_changes import Change
+
+
+def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    message = (
+        f"{operation.noun} started by {operation.started_by}: the installer will be offered to {host.mac}"
+    )
+    change.offer_installer(host.id, services.deadlines.installer_end(host, operation, change.at), message)
+
+
+async def _boot(context: Context) -> None:
+    with context.services.deadlines.deadline(context.host_id, State.PXE_READY):
+        if context.host.state is State.PXE_READY:
+            await context.services.network_start.run(context.host_id)
+        await context.fleet.reached(context.host_id, State.PXE_BOOTED)
+
+
+def _wait_while(name: str, state: State) -> Step:
+    async def wait(context: Context) -> None:
+        await context.services.deadlines.wait_while(context.host_id, state)
+
+    return Step(name=name, title=MILESTONES[state].title, do=wait)
+
+
+async def _install(context: Context) -> None:
+    await context.services.deadlines.wait_while(context.host_id, State.INSTALLING)
+    await context.fleet.change(partial(_remember_disks, context))
+
+
+def _remember_disks(context: Context, change: Change) -> None:
+    selection = disk_selections.find(change.db, context.operation.id)
+    host = hosts.get(change.db, context.host_id)
+    if selection is not None and selection.new_names not in ((), host.options.disks):
+        hosts.set_options(change.db, host.id, evolve(host.options, disks=selection.new_names))
+        message = f"{', '.join(selection.new_names)} was saved as the option `disks` of {host.hostname}"
+        change.note(context.activity(Event.HOST_CONFIGURED, message))
+
+
+BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot, is_irreversible=True)
+START_INSTALLER = evolve(_wait_while("start_installer", State.PXE_BOOTED), erases=True)
+INSTALL = Step(name="install", title=MILESTONES[State.INSTALLING].title, do=_install)
+START_SYSTEM = _wait_while("start_system", State.INSTALLED)
+
+TAKE_OVER = "take_over"
+BEGIN_A_SYSTEM = (INSTALL.name, TAKE_OVER)
+"""The names of the steps with which a host gets a new system."""

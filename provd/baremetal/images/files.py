@@ -1,0 +1,348 @@
+"""The image directory: imports, checks and deletes images atomically.
+
+    NAME/{vmlinuz, initrd.img, proxmox.iso}    a complete image
+    NAME/{shimx64.efi, grubx64.efi, drivers-3.img}   if the ISO has them
+    .import-NAME/                              a running or interrupted import
+    .trash-…/                                  being deleted
+    tools/                                     files of `tools.py`
+
+All functions block: call them in a worker thread. `Tick` is called for each piece and may raise to stop the
+work; a later import reuses the copied data. An import holds a lock on its directory, so several processes can
+work at the same time. The kernel releases the lock when a process ends.
+"""
+
+import logging
+import os
+import re
+import secrets
+import shutil
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from hashlib import sha256
+from pathlib import Path
+from typing import BinaryIO
+
+from attrs import frozen
+
+from provd.baremetal.images import iso
+from provd.baremetal.images.disk import age, locked, need_room, open_source, sync
+from provd.baremetal.images.drivers import DRIVERS, OLD_DRIVERS, PREVIOUS_DRIVERS, write_drivers
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, Found, find
+from provd.baremetal.images.iso import ProxmoxIso, patched
+from provd.baremetal.images.iso9660 import Entry, Volume
+from provd.baremetal.images.signed_loaders import signed_loaders
+from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
+from provd.store.images import Image
+from provd.system.files import sync_path
+
+log = logging.getLogger("provd.images")
+
+Tick = Callable[[int, int], None]
+"""Called with bytes done and total bytes."""
+
+PIECE = 1 << 20
+SYNC_BYTES = 64 << 20
+"""Sync after this many bytes, so that the reported progress is correct on slow disks."""
+KEPT_SECONDS = 24 * 3600.0
+"""How long an interrupted import can be resumed."""
+PATIENCE_SECONDS = 0.2
+"""Tolerates other processes that only check the lock."""
+
+IMPORT_AGAIN = "Download or import the same ISO again: on the page Images, or with `provd image`."
+
+IMPORT, TRASH = ".import-", ".trash-"
+TOOLS = "tools"
+RESERVED = frozenset({"jobs", "uploads", TOOLS})
+"""Path segments used by the API."""
+NAME = re.compile(r"[0-9A-Za-z][0-9A-Za-z.+~_-]{0,63}")
+
+
+@frozen(kw_only=True)
+class Prepared:
+    """The result of `ImageFiles.prepare`."""
+
+    iso: ProxmoxIso
+    sha256: str
+    prepared_sha256: str
+
+
+def parse_name(text: str) -> str:
+    if text in RESERVED:
+        raise Invalid(f"the image name {text} is reserved")
+    if not NAME.fullmatch(text):
+        raise Invalid(
+            f"invalid name {text[:60]!r}. Use letters, digits and .+~_-; start with a letter or digit"
+        )
+    return text
+
+
+def parse_sha256(text: str) -> str:
+    if not re.fullmatch(r"[0-9A-Fa-f]{64}", text):
+        raise Invalid("a SHA-256 has 64 hexadecimal digits")
+    return text.lower()
+
+
+class ImageFiles:
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+
+    def of(self, name: str) -> Path:
+        return self.directory / parse_name(name)
+
+    # --- import ---
+
+    @contextmanager
+    def partial(self, name: str) -> Iterator[Path]:
+        """Create and lock the import directory for an image.
+
+        Raises `Conflict` if another import is using it.
+        """
+        path = self.directory / f"{IMPORT}{parse_name(name)}"
+        path.mkdir(mode=0o700, parents=True, exist_ok=True)
+        with locked(path, patience=PATIENCE_SECONDS) as free:
+            # Another import may have renamed it before we locked it.
+            if not free or not path.exists():
+                raise Conflict(f"{name} is already being imported")
+            yield path
+
+    def prepare(
+        self, source: Path, partial: Path, expected: str | None, tick: Tick, *, move: bool = False
+    ) -> Prepared:
+        """Create the three files of an image in `partial` from the ISO `source`, and sync them.
+
+        `move` moves the ISO into the image; it must be on the same file system. Data from an interrupted
+        import is reused. Raises `BadImage` if the ISO cannot be installed or has another SHA-256 than
+        `expected`, `Refused` if there is not enough free space.
+        """
+        with open_source(source) as file:
+            found = iso.inspect(file)
+            if found.prepared_size > LARGEST_ISO:
+                raise BadImage(f"{source} is too large: {found.size} bytes, the limit is 4 GiB")
+            target = partial / ISO
+            present = 0 if move or not target.exists() else target.stat().st_size
+            written = found.prepared_size - (found.size if move else min(present, found.prepared_size))
+            need_room(partial, written + found.kernel.size + found.initrd.size)
+            volume = Volume(file)
+            extract(volume, found.kernel, partial / KERNEL)
+            extract(volume, found.initrd, partial / INITRD)
+            for name, content in signed_loaders(volume).items():
+                (partial / name).write_bytes(content)
+            if move:
+                digest, prepared_digest = _read(file, found, tick)
+            else:
+                with target.open("r+b" if present else "w+b") as copy:
+                    digest, prepared_digest = _copy(file, copy, found, tick)
+        if expected is not None and digest != expected:
+            raise BadImage(
+                f"the SHA-256 of {source.name} is {digest}, but {expected} was expected. "
+                "The file is damaged or a different one. Download it again"
+            )
+
+        def check() -> None:
+            tick(found.prepared_size, found.prepared_size)
+
+        # Before the ISO is moved, which would be lost after an error.
+        self.add_drivers(partial, source if move else target, check)
+        if move:
+            os.rename(source, target)
+            with target.open("r+b") as moved:
+                for patch in found.patches:
+                    moved.seek(patch.offset)
+                    moved.write(patch.data)
+                sync(moved)
+        with target.open("rb") as image:
+            if iso.mode_file_offset(image) != found.mode_offset:
+                raise BadImage(f"{source} changed during the import. Start the import again")
+        sync_path(partial)
+        return Prepared(iso=found, sha256=digest, prepared_sha256=prepared_digest)
+
+    def add_drivers(self, directory: Path, source: Path, check: Callable[[], None]) -> None:
+        """Create the drivers for the live system from the ISO `source`, if it has them.
+
+        `check` is called often, and can raise an exception to stop.
+        """
+        draft = directory / f".{DRIVERS}"
+        try:
+            with source.open("rb") as image, draft.open("wb") as target:
+                kernel = (directory / KERNEL).read_bytes()
+                complete = write_drivers(image, Volume(image), kernel, target, check)
+                sync(target)
+            if complete:
+                draft.rename(directory / DRIVERS)
+                for name in (PREVIOUS_DRIVERS, OLD_DRIVERS):
+                    (directory / name).unlink(missing_ok=True)
+            else:
+                log.info(
+                    "%s has no drivers for the live system: its kernel package is missing", directory.name
+                )
+        except BadImage as exc:
+            log.warning("%s has no drivers for the live system: %s", directory.name, exc)
+        finally:
+            draft.unlink(missing_ok=True)
+
+    def publish(self, partial: Path, name: str) -> None:
+        """Rename the directory to its final name. The caller makes sure that no intact image has it.
+
+        An existing directory without a database row is left over from a power failure and is replaced.
+        """
+        final = self.of(name)
+        if final.exists():
+            with locked(final) as free:
+                if not free:
+                    raise Conflict(f"{name} is already being imported")
+                self.discard(final)
+        os.rename(partial, final)
+        sync_path(self.directory)
+
+    def unpublish(self, partial: Path, name: str) -> None:
+        os.rename(self.of(name), partial)
+
+    # --- delete ---
+
+    def discard(self, path: Path) -> None:
+        """Rename a directory to the trash, then delete it."""
+        move_to_trash(path, self.directory)
+
+    def clean_up(self) -> None:
+        """Delete the trash and imports that were not resumed in time."""
+        for path in self._hidden(TRASH):
+            shutil.rmtree(path, ignore_errors=True)
+        for path in self._hidden(IMPORT):
+            with suppress(FileNotFoundError), locked(path) as free:
+                if free and age(path) > KEPT_SECONDS:
+                    self.discard(path)
+
+    # --- verify and list ---
+
+    def find(self, image: Image) -> Sequence[Found]:
+        """Its kernel, initrd and ISO, without reading them. Raises `BadImage`."""
+        kernel, initrd, disc = (find(self.of(image.name) / name) for name in (KERNEL, INITRD, ISO))
+        if disc.size < image.size:
+            raise BadImage(f"{disc.path} is truncated")
+        return kernel, initrd, disc
+
+    def problem(self, image: Image) -> str:
+        """Why `find` fails, as a sentence. Empty: it does not."""
+        try:
+            self.find(image)
+        except BadImage as exc:
+            return f"The image {image.name} is incomplete: {exc}."
+        return ""
+
+    def verify(self, name: str, prepared_sha256: str, mode_offset: int, tick: Tick) -> None:
+        """Compare the whole image with its checksum. Raises `BadImage` for the first difference."""
+        directory = self.of(name)
+        again = "Import the image again and check the disk"
+        try:
+            with open_source(directory / ISO) as file:
+                total, done, digest = os.fstat(file.fileno()).st_size, 0, sha256()
+                while piece := file.read(PIECE):
+                    digest.update(piece)
+                    done += len(piece)
+                    tick(done, total)
+                if digest.hexdigest() != prepared_sha256:
+                    raise BadImage(f"{directory / ISO} is damaged. {again}")
+                if iso.mode_file_offset(file) != mode_offset:
+                    raise BadImage(f"{directory / ISO} has its mode file at another offset. {again}")
+                volume = Volume(file)
+                for path, copy in ((iso.KERNEL, KERNEL), (iso.INITRD, INITRD)):
+                    entry = volume.find(path)
+                    if entry is None or not _same(volume, entry, directory / copy):
+                        raise BadImage(f"{directory / copy} is damaged: it differs from the ISO. {again}")
+        except (FileNotFoundError, NotFound) as exc:
+            raise BadImage(f"{directory} is incomplete. {again}") from exc
+
+    def names(self) -> set[str]:
+        """Names of the image directories."""
+        if not self.directory.exists():
+            return set()
+        names = {path.name for path in self.directory.iterdir() if path.is_dir()}
+        return {name for name in names - RESERVED if NAME.fullmatch(name)}
+
+    def interrupted(self) -> dict[str, int]:
+        """Interrupted imports: name and copied bytes."""
+        found = {}
+        for path in self._hidden(IMPORT):
+            # It may be finished or deleted in the meantime.
+            with suppress(FileNotFoundError), locked(path) as free:
+                if free:
+                    file = path / ISO
+                    found[path.name.removeprefix(IMPORT)] = file.stat().st_size if file.exists() else 0
+        return found
+
+    def _hidden(self, prefix: str) -> list[Path]:
+        if not self.directory.exists():
+            return []
+        return [path for path in sorted(self.directory.iterdir()) if path.name.startswith(prefix)]
+
+
+def move_to_trash(path: Path, images: Path) -> None:
+    """Rename a directory to the trash in the image directory, then delete it."""
+    trash = images / f"{TRASH}{secrets.token_hex(8)}"
+    try:
+        os.rename(path, trash)
+    except FileNotFoundError:
+        return
+    shutil.rmtree(trash, ignore_errors=True)
+
+
+# --- bytes ------------------------------------------------------------------------------------------
+
+
+def _copy(source: BinaryIO, target: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
+    """Copy and patch in one pass. Returns the SHA-256 of source and target.
+
+    Existing data in the target is compared and only rewritten if it differs. So an interrupted import
+    resumes correctly, even if a file has changed.
+    """
+    original, prepared = sha256(), sha256()
+    present, unsynced = os.fstat(target.fileno()).st_size, 0
+    for at, piece in _pieces(source, found):
+        original.update(piece[: max(0, found.size - at)])
+        changed = patched(at, piece, found.patches)
+        prepared.update(changed)
+        target.seek(at)
+        if at >= present or target.read(len(changed)) != changed:
+            target.seek(at)
+            target.write(changed)
+            unsynced += len(changed)
+        if unsynced >= SYNC_BYTES:
+            sync(target)
+            unsynced = 0
+        tick(at + len(piece), found.prepared_size)
+    target.truncate(found.prepared_size)
+    sync(target)
+    return original.hexdigest(), prepared.hexdigest()
+
+
+def _read(source: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
+    """Like `_copy`, without writing a copy."""
+    original, prepared = sha256(), sha256()
+    for at, piece in _pieces(source, found):
+        original.update(piece[: max(0, found.size - at)])
+        prepared.update(patched(at, piece, found.patches))
+        tick(at + len(piece), found.prepared_size)
+    return original.hexdigest(), prepared.hexdigest()
+
+
+def _pieces(source: BinaryIO, found: ProxmoxIso) -> Iterator[tuple[int, bytes]]:
+    """The source, padded with zeros to the prepared size, as (offset, bytes)."""
+    source.seek(0)
+    for at in range(0, found.prepared_size, PIECE):
+        length = min(PIECE, found.prepared_size - at)
+        piece = source.read(min(length, max(0, found.size - at)))
+        if len(piece) < min(length, found.size - at):
+            raise BadImage("the file was truncated during the import")
+        yield at, piece.ljust(length, b"\0")
+
+
+def extract(volume: Volume, entry: Entry, path: Path) -> None:
+    with path.open("wb") as file:
+        for piece in volume.pieces(entry):
+            file.write(piece)
+        sync(file)
+
+
+def _same(volume: Volume, entry: Entry, path: Path) -> bool:
+    with path.open("rb") as file:
+        return all(file.read(len(piece)) == piece for piece in volume.pieces(entry)) and not file.read(1)

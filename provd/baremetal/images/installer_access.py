@@ -1,0 +1,274 @@
+"""Decides which machine may download which installer files.
+
+Each operation has its own secret URL, which is given out only in the boot script. It works while the host
+boots the installer, and stops working as soon as the answer file was sent. It ends with an id of the image's
+content, so that an HTTP cache can share files between operations (deploy/docs/network-boot.md).
+"""
+
+import hmac
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+
+from attrs import frozen
+
+from provd.baremetal.images.composite_file import CompositeFile
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
+from provd.baremetal.images.installer_mode import MODE_FILE_SIZE, TOKEN_SINCE, installer_of, version_of
+from provd.baremetal.images.iso import PLACEHOLDER
+from provd.baremetal.images.live_file import LIVE, can_start_live, can_start_relay, live_file, with_relay
+from provd.baremetal.live_system.settings import settings_archive
+from provd.baremetal.live_system.system import LiveSystem
+from provd.config.provisioning import Config
+from provd.domain.baremetal.processors import KERNEL_START, Processor, processor_of_kernel
+from provd.domain.errors import BadImage, Invalid, NotFound
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.lifecycle import Boots
+from provd.domain.operations import Operation
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.text.secrets import Secret
+from provd.store import hosts, images, operations
+from provd.store.baremetal import inspections, wipes
+from provd.store.database import Db, now
+from provd.store.host_changes import Fleet
+from provd.store.images import Image
+from provd.system.keys import Seal
+
+
+@frozen(kw_only=True)
+class Served:
+    """A file with the host and operation that it is served for."""
+
+    name: str
+    file: CompositeFile
+    host_id: HostId
+    operation_id: OperationId | None
+    """None for tools."""
+
+
+NO_LIVE_SYSTEM = LiveSystem(b"")
+
+
+class InstallerAccess:
+    """`mode_file` builds auto-installer-mode.toml for an image and a token.
+
+    It must return the same content every time, because machines download the ISO in pieces.
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        fleet: Fleet,
+        seal: Seal,
+        mode_file: Callable[[Image, Secret], bytes],
+        live_system: LiveSystem = NO_LIVE_SYSTEM,
+    ) -> None:
+        self._elsewhere = config.proxmox.installer_url
+        self._url = config.server.image_url
+        self._public_url = config.server.public_url
+        self.live_system = live_system
+        self._directory = config.paths.images_dir
+        self._fleet = fleet
+        self._mode_file = mode_file
+        self._seal = seal
+        self.stuck_live_systems: set[OperationId] = set()
+        """Operations whose machine requested the live system, which has not reached provd since, or gave up.
+        A restart of provd forgets them, which costs such a machine one more boot."""
+
+    def base_url(self, operation: Operation) -> str:
+        """The base URL of the operation's installer files. Always the same for one operation."""
+        image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
+        content_id = _content_id(image) if image is not None else "none"
+        return f"{self._url}/{self._token(operation.id)}-{content_id}"
+
+    def boot_mode(self, image: Image | None) -> BootMode:
+        """What a rebuild with this image gets at its first boot."""
+        if image is None or self._elsewhere:
+            return BootMode.PLAIN
+        directory = self._directory / image.name
+        if can_start_live(directory, self.live_system):
+            return BootMode.LIVE
+        return BootMode.RELAY if can_start_relay(directory, self.live_system) else BootMode.PLAIN
+
+    def processor(self, image: Image | None) -> Processor | None:
+        """What the installer of a rebuild with this image runs on. None: unknown."""
+        if image is None or self._elsewhere:
+            return None
+        try:
+            with (self._directory / image.name / KERNEL).open("rb") as kernel:
+                return processor_of_kernel(kernel.read(KERNEL_START))
+        except OSError:
+            return None  # the check `image` reports it
+
+    def boot_mode_of(self, operation: Operation) -> BootMode:
+        return self.boot_mode(self._fleet.store.read(lambda db: _image_of(db, operation.id)))
+
+    def find_live_image(self, db: Db) -> Image | None:
+        """An image whose kernel can start the live system, the default first."""
+        known = sorted(images.everything(db), key=lambda image: not image.is_default)
+        return next(
+            (one for one in known if can_start_live(self._directory / one.name, self.live_system)), None
+        )
+
+    @property
+    def live_problem(self) -> str:
+        """What to do if there is no such image."""
+        return self.live_system.problem or "import an ISO of Proxmox VE"
+
+    def live_task_of(self, host: Host) -> Operation | None:
+        """The operation for which the host must boot the live system now, without an installation."""
+
+        def find(db: Db) -> Operation | None:
+            operation = operations.active_on(db, host.id)
+            return operation if operation is not None and self._offered_task(db, operation) else None
+
+        return self._fleet.store.read(find)
+
+    def _offered_task(self, db: Db, operation: Operation) -> str:
+        """Empty: there is none."""
+        if self._fleet.withholds(operation.host_id):
+            return ""
+        offers = {"wipe": wipes.find(db, operation.id), "inspect": inspections.find(db, operation.id)}
+        return next((task for task, one in offers.items() if one is not None and one.is_offered(now())), "")
+
+    def test_problem(self) -> str:
+        """Why machines cannot test their hardware before an installation. Empty: they can."""
+        if self._elsewhere:
+            return f"machines download their installer from {self._elsewhere} (proxmox.installer_url)"
+        if self.live_system.problem:
+            return self.live_system.problem
+        if missing := self.live_system.lacks("memtester", "smartctl"):
+            names = " and ".join(missing)
+            return f"{names} missing. Run `apt install memtester smartmontools`, and restart provd"
+        return ""
+
+    def live_token(self, operation_id: OperationId) -> Secret:
+        """Authenticates the reports of the live system."""
+        return self._seal.token(f"operations/{operation_id}/live-system")
+
+    def find(self, token: str, name: str) -> Served | None:
+        """The requested file, or None if the token is invalid or the host must not install now.
+
+        Raises `BadImage` if the token is valid, but the files on disk are missing or damaged.
+        """
+        token, _, content_id = token.rpartition("-")
+        operation_id = self._proven(token)
+        if operation_id is None:
+            return None
+        offer = self._fleet.store.read(lambda db: self._offer(db, operation_id))
+        # A wrong id could put this image into a cache in place of another one.
+        if offer is None or content_id != _content_id(offer.image):
+            return None
+        if name == LIVE:
+            self.stuck_live_systems.add(operation_id)
+        elif name in (ISO, MERGED):
+            self.stuck_live_systems.discard(operation_id)
+        file = self._file(offer, name)
+        if file is None or (offer.task and name not in (KERNEL, LIVE)):
+            return None
+        return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
+
+    def has_read(self, operation: Operation, authorization: str | None) -> bool:
+        """Whether this header has the token from the operation's ISO. True before PVE 9.2 (no token)."""
+        image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
+        if image is None or version_of(installer_of(image)) < TOKEN_SINCE:
+            return True
+        expected = f"Bearer {self._answer_token(operation.id).reveal()}"
+        return hmac.compare_digest((authorization or "").encode(errors="replace"), expected.encode())
+
+    def _offer(self, db: Db, operation_id: OperationId) -> "_Offer | None":
+        """The image that the operation installs, or None if its host must not boot the installer now."""
+        try:
+            operation = operations.get(db, operation_id)
+            image_id = operations.image_of(db, operation_id)
+            if not operation.active or operation.host_id is None or image_id is None:
+                return None
+            host = hosts.get(db, operation.host_id)
+            task = self._offered_task(db, operation)
+            if self._fleet.boots(host) is not Boots.INSTALLER and not task:
+                return None
+            return _Offer(operation, host, images.get(db, image_id), task)
+        except NotFound:
+            return None  # the operation, host or image was removed
+
+    def _answer_token(self, operation_id: OperationId) -> Secret:
+        """The token in the ISO, as NAME:SECRET. Anyone with the ISO's URL can read it."""
+        return Secret(f"provd:{self._token(operation_id)}")
+
+    def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
+        # Not cached: three stat calls take 0.1 ms.
+        files = self._files(offer)
+        if name == LIVE:
+            return self._live_file(offer, files[ISO])
+        if name in (INITRD, MERGED) and self.boot_mode(offer.image) is not BootMode.PLAIN:
+            return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
+        return files.get(name)
+
+    def _files(self, offer: "_Offer") -> Mapping[str, CompositeFile]:
+        image = offer.image
+        try:
+            mode_file = self._mode_file(image, self._answer_token(offer.operation.id))
+        except Invalid as exc:
+            raise BadImage(f"cannot build {image.name}/auto-installer-mode.toml: {exc}") from exc
+        return installer_files(self._directory / image.name, image.mode_offset, mode_file)
+
+    def _live_file(self, offer: "_Offer", iso: CompositeFile) -> CompositeFile | None:
+        directory = self._directory / offer.image.name
+        if not can_start_live(directory, self.live_system):
+            return None
+        variables = self._variables(offer)
+        if offer.task:
+            settings = settings_archive({**variables, "task": offer.task}, {})
+            return live_file(directory, self.live_system, settings)
+        variables |= {
+            "task": "install",
+            "iso": f"{self.base_url(offer.operation)}/{ISO}",
+            "size": iso.size,
+            "sha256": offer.image.prepared_sha256,
+            "mode_sector": offer.image.mode_offset // MODE_FILE_SIZE,
+        }
+        if minutes := offer.operation.test_minutes:
+            variables |= {"task": "test", "seconds": 60 * minutes}
+        settings = settings_archive(variables, {"placeholder": PLACEHOLDER})
+        return live_file(directory, self.live_system, settings)
+
+    def _variables(self, offer: "_Offer") -> dict[str, object]:
+        """What the relay and all tasks need."""
+        return {
+            "mac": offer.host.mac,
+            "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
+            "token": self.live_token(offer.operation.id).reveal(),
+        }
+
+    def _token(self, operation_id: OperationId) -> str:
+        """The operation's number and a secret derived from it."""
+        return f"{operation_id}-{self._seal.token(f'operations/{operation_id}/image').reveal()}"
+
+    def _proven(self, token: str) -> OperationId | None:
+        """The operation of a valid token, or None. Does not query the database."""
+        digits = token.partition("-")[0]
+        if not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):
+            return None
+        operation_id = OperationId(int(digits))
+        expected = self._token(operation_id).encode()
+        return operation_id if hmac.compare_digest(token.encode(errors="replace"), expected) else None
+
+
+@frozen
+class _Offer:
+    operation: Operation
+    host: Host
+    image: Image
+    task: str
+    """What the live system does in place of an installation. Empty: it installs."""
+
+
+def _image_of(db: Db, operation_id: OperationId) -> Image | None:
+    """The image that was selected for the operation. None if it was removed."""
+    image_id = operations.image_of(db, operation_id)
+    with suppress(NotFound):
+        return images.get(db, image_id) if image_id is not None else None
+    return None
+
+
+def _content_id(image: Image) -> str:
+    return image.prepared_sha256[:16]

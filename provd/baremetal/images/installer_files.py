@@ -1,0 +1,92 @@
+"""The files that start an installer: kernel, initrd, ISO, and initrd and ISO merged into one.
+
+A prepared ISO reserves space for `auto-installer-mode.toml`, which has the answer URL. It is filled in while
+the ISO is served, so a new URL needs no new ISO.
+
+The installer's initrd looks for `/proxmox.iso` in the initrd before it searches disks (PVE 8.2 to 9.2). EFI
+builds of iPXE since May 2021 can add it as a second initrd. `installer.img` already contains it and works
+with every boot loader.
+"""
+
+import os
+import stat
+from collections.abc import Mapping
+from hashlib import blake2b
+from pathlib import Path
+
+from attrs import frozen
+
+from provd.baremetal.images.composite_file import CompositeFile, Extent, Part
+from provd.baremetal.images.installer_mode import MODE_FILE_SIZE
+from provd.baremetal.live_system import cpio
+from provd.domain.errors import BadImage
+
+KERNEL, INITRD, ISO = "vmlinuz", "initrd.img", "proxmox.iso"
+MERGED = "installer.img"
+
+LARGEST_ISO = 0xFFFF_FFFF
+"""Bytes. The size of a file in an initrd has 8 hexadecimal digits (cpio(5))."""
+
+
+def installer_files(directory: Path, mode_offset: int, mode_file: bytes) -> Mapping[str, CompositeFile]:
+    """The four files by name, built from the three in `directory` without reading them.
+
+    `mode_file` replaces the ISO's bytes at `mode_offset`. Raises `BadImage`.
+    """
+    kernel, initrd, iso = (find(directory / name) for name in (KERNEL, INITRD, ISO))
+    if len(mode_file) != MODE_FILE_SIZE:
+        raise BadImage(f"the mode file must have {MODE_FILE_SIZE} bytes, not {len(mode_file)}")
+    if not 0 <= mode_offset <= iso.size - MODE_FILE_SIZE:
+        raise BadImage(f"{iso.path} is truncated: the mode file is missing. Import the image again")
+    if iso.size > LARGEST_ISO:
+        raise BadImage(f"{iso.path} is too large: {iso.size} bytes, the limit is 4 GiB")
+
+    behind = mode_offset + MODE_FILE_SIZE
+    disc: tuple[Part, ...] = (
+        Extent(iso.path, 0, mode_offset),
+        mode_file,
+        Extent(iso.path, behind, iso.size - behind),
+    )
+    # The kernel ignores archives that are not aligned to 4 bytes (init/initramfs.c).
+    head = cpio.padding(initrd.size) + cpio.header(cpio.file(ISO, b""), iso.size)
+    tail = cpio.padding(iso.size) + cpio.archive(())
+    return {
+        KERNEL: CompositeFile((kernel.whole,), etag(KERNEL, kernel)),
+        INITRD: CompositeFile((initrd.whole,), etag(INITRD, initrd)),
+        ISO: CompositeFile(disc, etag(ISO, iso, mode_file)),
+        MERGED: CompositeFile((initrd.whole, head, *disc, tail), etag(MERGED, initrd, iso, mode_file)),
+    }
+
+
+@frozen
+class Found:
+    """Size and modification time of a file."""
+
+    path: Path
+    size: int
+    changed: int
+    """Modification time in nanoseconds."""
+
+    @property
+    def whole(self) -> Extent:
+        return Extent(self.path, 0, self.size)
+
+
+def find(path: Path) -> Found:
+    """Raises `BadImage` if it is not a regular file, or empty."""
+    try:
+        seen = os.stat(path)
+    except OSError as exc:
+        raise BadImage(f"cannot read {path}: {(exc.strerror or str(exc)).lower()}") from exc
+    if not stat.S_ISREG(seen.st_mode) or not seen.st_size:
+        raise BadImage(f"{path} is empty or not a file. Import the image again")
+    return Found(path, seen.st_size, seen.st_mtime_ns)
+
+
+def etag(name: str, *sources: Found | bytes) -> str:
+    """Changes whenever a source may have changed. Uses size and time, because an ISO is too large to hash."""
+    digest = blake2b(name.encode(), digest_size=16)
+    for source in sources:
+        known = f" {source.size} {source.changed}".encode() if isinstance(source, Found) else source
+        digest.update(known)
+    return f'"{digest.hexdigest()}"'

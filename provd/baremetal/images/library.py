@@ -1,0 +1,291 @@
+"""The image library: import, check, select and remove installer images.
+
+An image has a directory and a database row. An import first renames the directory, then adds the row, with
+the directory locked; a removal does the reverse. So every listed image is complete. A power failure can
+leave an unlisted directory, which is reported.
+
+Files are read and written in worker threads. A cancellation stops them after the current piece, and the next
+import reuses the copied data.
+"""
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
+from typing import TypeVar
+
+import trio
+
+from provd.baremetal.images import iso
+from provd.baremetal.images.disk import explain, open_source
+from provd.baremetal.images.drivers import DRIVERS
+from provd.baremetal.images.files import ImageFiles, Tick, parse_name, parse_sha256
+from provd.baremetal.images.import_progress import Progress
+from provd.baremetal.images.installer_files import ISO
+from provd.baremetal.images.tools import Tool, Tools, identify_file
+from provd.config.provisioning import Config
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import BadImage, Conflict, Invalid
+from provd.domain.provisioning.products import Product
+from provd.domain.text.wording import size
+from provd.store import images
+from provd.store.baremetal import boot_once
+from provd.store.database import now
+from provd.store.host_changes import Change, Fleet
+from provd.store.images import Image, NewImage
+
+T = TypeVar("T")
+
+BUSY_THREADS = 2
+"""Concurrent imports and checks. More would only compete for the disk."""
+
+
+class ImageLibrary:
+    def __init__(self, config: Config, fleet: Fleet) -> None:
+        self.directory = config.paths.images_dir
+        self.fleet = fleet
+        self.files = ImageFiles(self.directory)
+        self.tools = Tools(self.directory)
+        self._threads = trio.CapacityLimiter(BUSY_THREADS)
+
+    # --- looking ---
+
+    def everything(self) -> Sequence[Image]:
+        return self.fleet.store.read(images.everything)
+
+    def named(self, name: str) -> Image:
+        """Raises `NotFound`."""
+        return self.fleet.store.read(lambda db: images.named(db, name))
+
+    def default(self) -> Image | None:
+        return self.fleet.store.read(images.default)
+
+    def intact(self, sha256: str, name: str | None) -> Image | None:
+        """An image from the ISO with this checksum that has all its files, under `name` if it is given."""
+        same = (one for one in self.everything() if one.sha256 == sha256 and name in (None, one.name))
+        return next((one for one in same if not self.files.problem(one)), None)
+
+    def problems(self) -> Sequence[str]:
+        """Differences between the directory and the database, one sentence each."""
+        listed = {image.name for image in self.everything()}
+        there = self.files.names()
+        return [
+            *(
+                f"{self.directory / name} is missing. Import its ISO again, or remove the image {name}"
+                for name in sorted(listed - there)
+            ),
+            *(
+                f"{self.directory / name} is not a listed image. Import it again or delete the directory"
+                for name in sorted(there - listed)
+            ),
+            *(
+                f"the import of {name} was interrupted after {size >> 20} MiB. Start it again to resume. "
+                "The partial copy is deleted after a day"
+                for name, size in self.files.interrupted().items()
+            ),
+        ]
+
+    # --- changing ---
+
+    async def import_iso(
+        self,
+        source: Path,
+        *,
+        by: str,
+        sha256: str | None = None,
+        name: str | None = None,
+        make_default: bool = False,
+        move: bool = False,
+        progress: Progress | None = None,
+    ) -> Image:
+        """Import the ISO at an absolute path. `move` moves the file instead of copying it.
+
+        The ISO of a listed image whose files are missing or damaged restores them.
+
+        Raises `BadImage` if it is not a Proxmox ISO or has the wrong SHA-256, `Conflict` if the name is in
+        use, and `Refused` for other problems with the file or disk.
+        """
+        if not source.is_absolute():
+            raise Invalid(f"the path {str(source)[:200]} must be absolute", "path")
+        expected = parse_sha256(sha256) if sha256 else None
+        wanted = parse_name(name) if name else None
+        tick = watched(progress)
+
+        def work() -> Image:
+            with open_source(source) as file:
+                found = iso.inspect(file)
+            known = trio.from_thread.run_sync(self.everything)
+            alike = [one for one in known if (one.release, one.size) == (found.release, found.size)]
+            lost = (one.name for one in alike if one.product == found.product and self.files.problem(one))
+            final = parse_name(wanted or next(lost, found.name))
+            former = next((one for one in known if one.name == final), None)
+            # The name is checked before gigabytes are copied.
+            if former is not None and (former not in alike or self._is_intact(former)):
+                raise Conflict(f"the image {final} already exists. Remove it first or use another name")
+            with self.files.partial(final) as partial:
+                try:
+                    prepared = self.files.prepare(source, partial, expected, tick, move=move)
+                    if former is not None and prepared.sha256 != former.sha256:
+                        raise BadImage(
+                            f"the image {final} is from another ISO, with the SHA-256 {former.sha256}. "
+                            "Import that one, or use another name"
+                        )
+                except BaseException as exc:
+                    if move or isinstance(exc, BadImage):
+                        # The partial copy cannot be reused.
+                        self.files.discard(partial)
+                    raise
+                new = NewImage(
+                    name=final,
+                    product=prepared.iso.product,
+                    release=prepared.iso.release,
+                    sha256=prepared.sha256,
+                    size=prepared.iso.size,
+                    mode_offset=prepared.iso.mode_offset,
+                    prepared_sha256=prepared.prepared_sha256,
+                )
+                self.files.publish(partial, final)
+                try:
+                    return trio.from_thread.run(self._enter, new, former, make_default, by)
+                except BaseException:
+                    self.files.unpublish(partial, final)
+                    raise
+
+        return await self._in_thread(work)
+
+    async def import_file(
+        self,
+        source: Path,
+        file_name: str,
+        *,
+        by: str,
+        sha256: str | None,
+        name: str | None,
+        move: bool = False,
+        progress: Progress,
+    ) -> Image | Tool:
+        """Import an ISO like `import_iso`, or a tool under its file name."""
+        if await self._in_thread(lambda: identify_file(source)) is None:
+            return await self.import_iso(
+                source, by=by, sha256=sha256, name=name, move=move, progress=progress
+            )
+        final, expected = parse_name(name or file_name), parse_sha256(sha256) if sha256 else None
+        tool = await self._in_thread(lambda: self.tools.add(source, final, expected, watched(progress)))
+        await self.fleet.note(
+            NewActivity(
+                event=Event.IMAGE_IMPORTED, message=f"{by} imported the tool {final} ({size(tool.size)})"
+            )
+        )
+        return tool
+
+    async def remove_tool(self, name: str, by: str) -> None:
+        """Raises `Conflict` if a host is set to boot it, and `NotFound`."""
+        for boot in self.fleet.store.read(boot_once.everything):
+            if name in (boot.program, boot.initrd) and boot.is_offered(now()):
+                host = self.fleet.host(boot.host_id)
+                raise Conflict(f"{host.hostname} boots {name} at its next network boot. Cancel that first")
+        await self._in_thread(lambda: self.tools.remove(name))
+        await self.fleet.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the tool {name}"))
+
+    async def verify(self, name: str, by: str, progress: Progress | None = None) -> Image:
+        """Check all files of an image. Raises `BadImage` if they have changed since the import."""
+        image = self.named(name)
+        tick = watched(progress)
+
+        def work() -> None:
+            self.files.verify(image.name, image.prepared_sha256, image.mode_offset, tick)
+
+        await self._in_thread(work)
+        await self.fleet.note(
+            NewActivity(event=Event.IMAGE_VERIFIED, message=f"{name} verified by {by}: no damage found")
+        )
+        return image
+
+    async def set_default(self, name: str, by: str) -> Image:
+        """Set the default image for new installations. Raises `NotFound`."""
+
+        def choose(change: Change) -> Image:
+            image = images.named(change.db, name)
+            if not image.is_default:
+                images.set_default(change.db, image.id)
+                change.note(
+                    NewActivity(event=Event.IMAGE_DEFAULT, message=f"{by} set {name} as the default image")
+                )
+            return images.get(change.db, image.id)
+
+        return await self.fleet.change(choose)
+
+    async def remove(self, name: str, by: str) -> None:
+        """Raises `Conflict` while an operation uses the image, and `NotFound`."""
+
+        def forget(change: Change) -> None:
+            images.remove(change.db, images.named(change.db, name).id)
+            change.note(NewActivity(event=Event.IMAGE_REMOVED, message=f"{by} removed the image {name}"))
+
+        await self.fleet.change(forget)
+        await self._in_thread(lambda: self.files.discard(self.files.of(name)))
+
+    async def clean_up(self) -> None:
+        """Delete leftovers of removals and interrupted imports."""
+        await self._in_thread(self.files.clean_up)
+        await self._in_thread(self.tools.clean_up)
+
+    async def add_missing_drivers(self) -> None:
+        """For images that an older provd imported."""
+        for image in self.everything():
+            directory = self.files.of(image.name)
+            if directory.exists() and not (directory / DRIVERS).exists():
+                await self._in_thread(
+                    partial(
+                        self.files.add_drivers, directory, directory / ISO, trio.from_thread.check_cancelled
+                    )
+                )
+
+    # --- inside ---
+
+    async def _enter(self, new: NewImage, former: Image | None, make_default: bool, by: str) -> Image:
+        def enter(change: Change) -> None:
+            image = (
+                images.set_files(change.db, former.id, new)
+                if former
+                else images.add(change.db, new, change.at)
+            )
+            if make_default:
+                images.set_default(change.db, image.id)
+            image = images.get(change.db, image.id)
+            about = f"{Product(image.product).label} {image.release}, {image.size >> 20} MiB"
+            message = f"{by} imported {image.name} ({about})"
+            change.note(
+                NewActivity(
+                    event=Event.IMAGE_IMPORTED,
+                    message=message + (", now the default image" if image.is_default else ""),
+                )
+            )
+
+        # A stop of provd cannot prevent this: an upload, which was moved into the image, would be lost.
+        with trio.CancelScope(shield=True):
+            await self.fleet.change(enter)
+        return self.named(new.name)
+
+    def _is_intact(self, image: Image) -> bool:
+        try:
+            self.files.verify(image.name, image.prepared_sha256, image.mode_offset, watched(None))
+        except BadImage:
+            return False
+        return True
+
+    async def _in_thread(self, work: Callable[[], T]) -> T:
+        try:
+            return await trio.to_thread.run_sync(work, limiter=self._threads)
+        except OSError as exc:
+            raise explain(exc) from exc
+
+
+def watched(progress: Progress | None) -> Tick:
+    """Report the progress, and stop the worker thread if its task was cancelled."""
+
+    def tick(done: int, total: int) -> None:
+        trio.from_thread.check_cancelled()
+        if progress is not None:
+            progress.at(done, total)
+
+    return tick

@@ -1,0 +1,58 @@
+"""Reads the files of a Debian package on an ISO, without holding the package in memory."""
+
+import tarfile
+import zlib
+from collections.abc import Callable, Iterator
+from io import RawIOBase
+from lzma import LZMAError
+from typing import Any, BinaryIO
+
+from attrs import frozen
+
+from provd.baremetal.images.iso9660 import Entry
+from provd.baremetal.images.signed_loaders import find_files
+from provd.domain.errors import BadImage
+
+
+@frozen
+class PackageFile:
+    path: str
+    """Without a leading `./` or `usr/`."""
+    content: bytes
+    link: str
+    """The target, if it is a symbolic link."""
+
+
+def package_files(
+    iso: BinaryIO, package: Entry, is_wanted: Callable[[str], object], check: Callable[[], None]
+) -> Iterator[PackageFile]:
+    """`is_wanted` gets each path. `check` is called often, and can raise to stop. Raises `BadImage`."""
+    try:
+        archive = Piece(iso, *find_files(iso, package.offset, package.size))
+        with tarfile.open(fileobj=archive, mode="r|*") as files:
+            for member in files:
+                check()
+                path = member.name.removeprefix("./").removeprefix("usr/")
+                if (member.isfile() or member.issym()) and is_wanted(path):
+                    content = files.extractfile(member) if member.isfile() else None
+                    yield PackageFile(path, content.read() if content else b"", member.linkname)
+    except (tarfile.TarError, LZMAError, EOFError, zlib.error) as exc:
+        raise BadImage(f"{package.name} on the ISO is damaged, or has an unknown format: {exc}") from exc
+
+
+class Piece(RawIOBase):
+    """The bytes from `at` to `end` of a file."""
+
+    def __init__(self, file: BinaryIO, at: int, end: int) -> None:
+        self._file, self._at, self._end = file, at, end
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        view = memoryview(buffer)
+        self._file.seek(self._at)
+        data = self._file.read(min(len(view), self._end - self._at))
+        view[: len(data)] = data
+        self._at += len(data)
+        return len(data)

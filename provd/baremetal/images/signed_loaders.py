@@ -1,0 +1,67 @@
+"""shim and GRUB for Secure Boot, from the Debian packages on the installer's ISO.
+
+Firmware accepts shim, which Microsoft has signed. shim accepts only the GRUB and the kernel of its own
+distribution. So the installer's kernel needs the shim of the same ISO.
+"""
+
+import tarfile
+from collections.abc import Mapping
+from contextlib import suppress
+from io import BytesIO
+from lzma import LZMAError
+from typing import BinaryIO
+
+from provd.baremetal.images.iso9660 import Volume
+from provd.domain.errors import BadImage
+
+SHIM, GRUB = "shimx64.efi", "grubx64.efi"
+"""shim loads GRUB by this name, from its own directory."""
+
+PACKAGES = "/proxmox/packages"
+SOURCES: Mapping[str, tuple[str, str]] = {
+    SHIM: ("shim-signed_", "./usr/lib/shim/shimx64.efi.signed"),
+    GRUB: ("grub-efi-amd64-signed_", "./usr/lib/grub/x86_64-efi-signed/grubnetx64.efi.signed"),
+}
+"""The package that has each file, and its path there."""
+
+LARGEST_PACKAGE = 16 << 20
+MEMBER_HEADER = 60
+"""Of an archive in the format of `ar`: the name in 16 bytes, the size in 10 bytes at 48 (deb(5))."""
+
+
+def signed_loaders(volume: Volume) -> dict[str, bytes]:
+    """The content of `SHIM` and `GRUB`, or nothing if the ISO does not have both."""
+    found = {}
+    for name, (package, path) in SOURCES.items():
+        for entry in volume.listing(PACKAGES):
+            if entry.name.startswith(package):
+                with suppress(BadImage, ValueError, KeyError, OSError, EOFError, LZMAError, tarfile.TarError):
+                    found[name] = read_package(volume.read(entry, LARGEST_PACKAGE), path)
+    return found if len(found) == len(SOURCES) else {}
+
+
+def read_package(package: bytes, path: str) -> bytes:
+    """A file in a Debian package. Raises `KeyError` if it has none, and others if the package is damaged."""
+    start, end = find_files(BytesIO(package), 0, len(package))
+    with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
+        file = files.extractfile(path)
+        return file.read() if file is not None else b""
+
+
+def find_files(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
+    """Start and end of the archive with the files, in the Debian package of `size` bytes at `start` (deb(5)).
+
+    Raises `tarfile.ReadError`.
+    """
+    at, end = start + len(b"!<arch>\n"), start + size
+    while at < end:
+        file.seek(at)
+        header = file.read(MEMBER_HEADER)
+        digits = header[48:58].strip()
+        if not digits.isdigit():
+            break
+        at += MEMBER_HEADER
+        if header.startswith(b"data.tar"):
+            return at, min(at + int(digits), end)
+        at += int(digits) + int(digits) % 2
+    raise tarfile.ReadError("it has no files")

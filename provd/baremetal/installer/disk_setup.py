@@ -1,0 +1,118 @@
+"""Tells the installer which disks to erase, by serial number wherever its answer file can say that.
+
+A filter has one pattern for each udev property, and selects the disks that match any of them. So each disk
+of a RAID needs another property. Source: the Proxmox installer 8.4 to 9.2, and udev's
+60-persistent-storage.rules.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from itertools import product
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.names import BY_ID, Form, family, form_of
+from provd.domain.disks.recognition import is_unique
+from provd.domain.disks.resolution import UnclearDisk
+from provd.domain.disks.selection import DiskSelection
+
+PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION", "ID_WWN")
+"""Those with the serial number come first: the WWN of an NVMe drive can change with the kernel."""
+
+_UNCHANGED = re.compile(r"[A-Za-z0-9#+.:=@_-]+")
+"""Characters that udev does not replace, and that are not special in a pattern."""
+
+_COMPLETE_LINK = re.compile(r"((-0x|-eui\.|-3)([0-9a-f]{16}){1,2}|(_0x|-)[0-9a-f]{8}|-[0-9]+:[0-9]+)$")
+"""Ends with a number of fixed length, or a USB drive's LUN. In DEVLINKS, no pattern can mark a link's end."""
+
+Patterns = Mapping[str, str]
+
+
+def disk_selector(selection: DiskSelection) -> dict[str, object]:
+    """The key `filter` or `disk-list` with its value. Raises `UnclearDisk`."""
+    if selection.question:
+        raise UnclearDisk(selection.question)
+    if pending := selection.pending:
+        raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Restart the machine")
+    if found := serial_filter(selection):
+        return {"filter": found}
+    if selection.current:
+        return {"disk-list": [disk.device for disk in selection.erased]}
+    if selection.expects_list:
+        raise UnclearDisk(
+            "the machine did not report its disks in this boot. Restart it, or name the disk by its serial "
+            "number and rebuild the host"
+        )
+    if selection.chosen and len(selection.chosen) == len(selection.latest.disks):
+        return {"disk-list": [disk.device for disk in selection.erased]}
+    if not selection.chosen and all(form_of(name) is Form.KERNEL for name in selection.names):
+        return {"disk-list": list(selection.names)}
+    names = ", ".join([disk.described for disk in selection.chosen] or selection.names)
+    raise UnclearDisk(f"without the live system, the answer file cannot select exactly {names}")
+
+
+def serial_filter(selection: DiskSelection) -> Patterns:
+    """A filter for exactly the selected disks. It is empty if there is none."""
+    if selection.chosen:
+        known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
+        return _combined([[{key: one[key]} for key in PROPERTIES if key in one] for one in known])
+    return _combined([_filters_of_name(name) for name in selection.names])
+
+
+def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:
+    """One of the filters of each disk, such that no property is used twice."""
+    if len(options) > len(PROPERTIES):
+        return {}
+    for filters in product(*options):
+        combined = {key: pattern for one in filters for key, pattern in one.items()}
+        if len(combined) == sum(map(len, filters)):
+            return combined
+    return {}
+
+
+def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
+    if not disk.as_in_udev:
+        return {}
+    others = [other for other in among if other != disk]
+    patterns = {}
+    if _UNCHANGED.fullmatch(serial := disk.serial_number) and is_unique(serial, disk, among):
+        if disk.serial:
+            patterns["ID_SERIAL_SHORT"] = serial
+        texts = (" ".join((one.model, one.serial, one.serial_id, one.wwn, *one.links)) for one in others)
+        if len(serial) >= 6 and not any(serial in text for text in texts):
+            patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
+        # For NVMe drives, only newer releases of udev append the number of the namespace.
+        if _UNCHANGED.fullmatch(disk.serial_id) and (
+            family(disk.device) != "nvme" or "ID_SERIAL" not in patterns
+        ):
+            patterns["ID_SERIAL"] = disk.serial_id
+    for key, wwn in (("ID_WWN", disk.wwn), ("ID_WWN_WITH_EXTENSION", disk.wwn_id)):
+        if (
+            _UNCHANGED.fullmatch(wwn)
+            and is_unique(wwn, disk, among)
+            and all(wwn != one.wwn for one in others)
+        ):
+            patterns[key] = wwn
+    return patterns
+
+
+def _filters_of_name(name: str) -> list[Patterns]:
+    """For a disk that provd has never seen. Its serial number can be the beginning of another one."""
+    if form_of(name) is Form.SERIAL:
+        return [{"ID_SERIAL_SHORT": name}, {"ID_SERIAL": f"*_{name}", "DEVLINKS": f"*_{name}_1*"}]
+    if form_of(name) is not Form.LINK:
+        return []
+    bus, _, rest = name.removeprefix(BY_ID).partition("-")
+    by_link: list[Patterns] = [{"DEVLINKS": f"*{name}*"}] if _COMPLETE_LINK.search(name) else []
+    by_serial = {"ID_SERIAL_SHORT": rest.rpartition("_")[2]}
+    if bus == "wwn":
+        return [{"ID_WWN_WITH_EXTENSION": rest}, *by_link]
+    if bus == "nvme" and rest.startswith(("eui.", "nvme.", "uuid.")):
+        return [{"ID_WWN": rest}, *by_link]
+    if bus == "nvme":
+        namespace = "" if re.search("_[0-9]{1,3}$", rest) else "_1"
+        return [{"ID_SERIAL": rest + namespace}, {"DEVLINKS": f"*{name}{namespace}*"}]
+    if bus == "ata":
+        return [{"ID_SERIAL": rest}, by_serial]
+    if bus == "virtio" or (bus == "scsi" and rest.startswith("3")):
+        return [{"ID_SERIAL": rest}, *by_link]
+    return by_link or [by_serial]

@@ -1,0 +1,139 @@
+"""The script for the first boot of a new system, and the restart that it may request.
+
+The installer downloads the script before it erases a disk. It stays on the host, readable only by root. Each
+placeholder in the template is replaced by one quoted shell word.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from datetime import UTC, datetime
+from importlib.resources import files
+from shlex import quote
+
+from provd.domain.activity import Event
+from provd.domain.errors import HostKeyMismatch, Invalid, SshFailed
+from provd.domain.hosts import parse_hostname
+from provd.domain.provisioning.first_network import FirstNetwork
+from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
+from provd.domain.text.secrets import Secret
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.host import HostSsh
+from provd.proxmox.ssh.shell import shell
+from provd.system.polling import Pauses
+from provd.system.ssh import AuthRefused
+
+RESTART_SECONDS = 2.0
+"""Seconds until the host is checked again after the restart command, because it still answers for a
+moment."""
+
+TEMPLATE = files("provd.baremetal.installer").joinpath("first-boot.sh").read_text("utf-8")
+_PLACEHOLDER = re.compile(r"@([A-Z_]+)@")
+_TOKEN = re.compile(r"[A-Za-z0-9._~+/-]+=*")
+"""RFC 6750 §2.1. Contains no special characters of curl's config syntax."""
+
+
+def build_first_boot_script(
+    *,
+    phone_home_url: str,
+    token: Secret,
+    public_key_line: str,
+    key_expires: datetime,
+    gpu: bool,
+    hostname: str,
+    network_entries: Sequence[int] = (),
+    ssh_port: int = 22,
+    network: FirstNetwork | None = None,
+) -> bytes:
+    """Build the POSIX shell script. It must be smaller than 1 MiB: the installer truncates it.
+
+    The host accepts the public key until `key_expires` (with time zone). `network_entries` are the numbers
+    of the UEFI boot entries that become first again. Raises `Invalid`.
+    """
+    if _TOKEN.fullmatch(token.reveal()) is None:
+        raise Invalid("the machine token is not a valid bearer token", "token")
+    if not re.fullmatch(r"https?://[!-~]{1,2000}", phone_home_url):
+        raise Invalid(f"{phone_home_url[:80]!r} is not an HTTP URL", "phone_home_url")
+    key_line = parse_ssh_public_key(public_key_line)
+    network = network or FirstNetwork()
+    script = fill(
+        TEMPLATE,
+        {
+            "PHONE_HOME_URL": phone_home_url,
+            "TOKEN": token.reveal(),
+            "KEY_OPTIONS": key_options(key_expires),
+            "KEY_LINE": key_line,
+            "KEY_BODY": key_line.split()[1],
+            "GPU": "yes" if gpu else "no",
+            "HOSTNAME": parse_hostname(hostname),
+            "SSH_PORT": str(ssh_port),
+            "CARDS": " ".join(network.cards),
+            "VLAN_TAG": str(network.tag or ""),
+            "BRIDGE_VIDS": network.bridge_vids,
+            "BOND": network.bond,
+            "BOND_MODE": network.bond_mode or "",
+            "NETWORK_ENTRIES": " ".join(f"{entry:04X}" for entry in network_entries),
+        },
+    )
+    return script.encode()
+
+
+def by_hand_command(*, gpu: bool, ssh_port: int) -> str:
+    """The part of the script that a system needs which the owner has installed."""
+    values = {"GPU": "yes" if gpu else "no", "SSH_PORT": str(ssh_port)}
+    return shell(fill(TEMPLATE, dict.fromkeys(_PLACEHOLDER.findall(TEMPLATE), "") | values), "by-hand")
+
+
+def key_options(expires: datetime) -> str:
+    """Options that restrict the key to commands until it expires (sshd(8); UTC needs OpenSSH 9.1)."""
+    return f'restrict,expiry-time="{expires.astimezone(UTC):%Y%m%d%H%MZ}"'
+
+
+def fill(template: str, values: Mapping[str, str]) -> str:
+    """Replace each `@NAME@` by a quoted value. Raises `KeyError` if placeholders and values do not match.
+
+    Placeholders inside values are not replaced.
+    """
+    unused = set(values) - set(_PLACEHOLDER.findall(template))
+    if unused:
+        raise KeyError(f"the template has no placeholders for {', '.join(sorted(unused))}")
+    return _PLACEHOLDER.sub(lambda match: quote(values[match[1]]), template)
+
+
+# SSH answers long before the boot ends with pve-guests. After a join, that would start the node's guests
+# before their storages and networks are there. A systemd that does not answer may still boot.
+_RESTART = """\
+if [ -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ]; then
+    echo restarting
+    systemctl reboot
+elif ! jobs="$(systemctl list-jobs --no-legend pve-guests.service)" || echo "$jobs" | grep -q pve-guests; then
+    echo booting
+fi
+"""
+
+
+def restart_command() -> str:
+    """The command that restarts the host if that was requested. It prints nothing once the host is up."""
+    return shell(_RESTART)
+
+
+async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
+    """Restart the host if its first boot or its profile needs that, and wait for the end of its boot."""
+    reported = False
+    pauses = Pauses(RESTART_SECONDS)
+    while True:
+        state = ""
+        try:
+            async with ssh.open() as session:
+                done = await session.run(restart_command())
+                if not (state := done.stdout.strip()) and done.exit_status == 0:
+                    return
+        except (AuthRefused, HostKeyMismatch):
+            raise
+        except SshFailed:
+            pass  # the restart ended the connection
+        if not reported and state != "booting":
+            await context.report(
+                Event.HOST_RESTARTED, "restarting once, because a package or setting needs it"
+            )
+            reported = True
+        await pauses.wait()

@@ -1,0 +1,102 @@
+"""The log of the Proxmox installer, as the relay sends it (live_system/guest/installer-log.sh).
+
+A line `==> NAME <==` starts each file. The messages are those of the installers 8.2 to 9.2.
+"""
+
+import re
+from collections.abc import Mapping
+
+from attrs import frozen
+
+from provd.domain.text.untrusted_json import one_line
+
+FETCH, MAIN, COMMANDS = "fetch_answer.log", "auto_installer.log", "install-low-level-start-session.log"
+EXITED = "==> exited <=="
+"""The first line, once the installer's process has ended."""
+
+LONGEST_LOG, LONGEST_LINE, LONGEST_ERROR = 64 * 1024, 1000, 400
+
+_HEADER = re.compile(rf"^==> ({'|'.join(map(re.escape, (FETCH, MAIN, COMMANDS)))}) <==$", re.MULTILINE)
+_SECRET = re.compile(
+    r"(?<=got installation config: ).*"
+    r'|\$[0-9a-z]+\$[^\s"]*'  # crypt(5)
+    r"|(?<!eui\.)\b[0-9a-f]{32}\b"  # a token of provd, but not the id of an NVMe drive
+)
+# The installer logs 100 % also after an error.
+_PROGRESS = re.compile(r"^INFO: progress +([0-9]{1,2})\.[0-9] %(?: - (.*))?$", re.MULTILINE)
+# It goes on after other errors.
+_FATAL = re.compile(
+    r"^ERROR: (?:Installation failed|Installer setup error|Autoinstaller setup error): "
+    r"(?:low level installer returned early: )?(.+)",
+    re.MULTILINE | re.DOTALL,
+)
+_NO_ANSWER = re.compile(r"^INFO: Fetching answer file via HTTP failed: (.+)", re.MULTILINE)
+# proxmox-fetch-answer logs an error only as its last line. The installer then opens a shell.
+_GAVE_UP = re.compile(r"^ERROR: (.+)", re.MULTILINE)
+# How provd refuses a machine. Before 9.2, the status follows the URL.
+_REFUSED = re.compile(r" 404\b")
+
+
+@frozen(kw_only=True)
+class InstallerLog:
+    files: Mapping[str, str]
+    percent: int | None
+    """None until the installer begins its work on the disks."""
+    step: str
+    error: str
+    """Why the installation failed. Empty: it has not."""
+    lacks_answer: bool
+    """`error` is why the installer got no answer file.
+
+    A refusal by provd is no error. provd has logged its reason, and the machine can boot again, for example
+    after an operator has selected a disk.
+    """
+    wrote_nothing: bool
+    """The log proves it."""
+
+
+def remove_secrets(text: str) -> str:
+    return _SECRET.sub("[removed]", text)
+
+
+def clean_log(report: bytes) -> str:
+    """The text of a report without secrets and control characters."""
+    text = remove_secrets(report.decode(errors="replace"))
+    lines = (one_line(line.replace("\t", " "), LONGEST_LINE) for line in text.splitlines())
+    return "\n".join(lines)[:LONGEST_LOG]
+
+
+def parse_log(text: str) -> InstallerLog:
+    """`text` is from `clean_log`. What it does not understand has no effect."""
+    start, *rest = _HEADER.split(text)
+    files = {name: content.strip() for name, content in zip(rest[::2], rest[1::2], strict=True)}
+    main = files.get(MAIN, "")
+    steps = [(int(percent), step) for percent, step in _PROGRESS.findall(main)]
+    percent, step = steps[-1] if steps else (None, "")
+    error = _first(_FATAL, main)
+    if "INFO: Installation done" in main:
+        percent, step = 100, "done"
+    elif main and not error and start.strip() == EXITED:
+        error = "it ended without a message. The machine may have too little memory"
+    # Somebody at the console can start the installation after all.
+    answer_error = "" if MAIN in files else _answer_error(files.get(FETCH, ""))
+    has_begun = bool(steps) or COMMANDS in files or "INFO: Calling low-level installer" in main
+    return InstallerLog(
+        files=files,
+        percent=percent,
+        step=step,
+        error=error or answer_error,
+        lacks_answer=bool(answer_error),
+        wrote_nothing=main.startswith("INFO: Starting auto installer") and not has_begun,
+    )
+
+
+def _answer_error(fetch: str) -> str:
+    """Empty while the installer still tries."""
+    last_words, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
+    return "" if not last_words or _REFUSED.search(cause) else cause or last_words
+
+
+def _first(pattern: re.Pattern[str], text: str) -> str:
+    found = pattern.search(text)
+    return one_line(" ".join(found[1].split()), LONGEST_ERROR) if found else ""

@@ -1,0 +1,398 @@
+"""Parses the reports of machines: the installer's system information and result, the call of the first-boot
+script, and the disks that the live system finds.
+
+All of this is untrusted. This module checks only its form; callers check whether it is true. Unknown keys are
+ignored, because newer installers send more.
+"""
+
+import hashlib
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from ipaddress import ip_address
+from typing import Annotated, TypeVar
+
+from attrs import evolve, frozen
+from cattrs import override
+
+from provd.domain.baremetal.hardware import MAX_NAME, Disk, Hardware, Link, hardware_name
+from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
+from provd.domain.baremetal.wipe import DiskState, WipedDisk, named
+from provd.domain.disks.contents import Content, content
+from provd.domain.disks.names import family
+from provd.domain.disks.pool_member import PoolMember
+from provd.domain.errors import BadDocument, Invalid
+from provd.domain.hosts import IPAddress, Mac
+from provd.domain.provisioning.products import installer_release
+from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
+from provd.domain.text import input_parser, wording
+from provd.domain.text.input_parser import InputErrors, KeyPath
+from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line, parse_json
+
+T = TypeVar("T")
+Objects = tuple[Mapping[str, object], ...]
+
+PARSER = input_parser.new_parser(strict=False)
+
+MAX_HOST_KEYS = 16
+MAX_REMEMBERED = 64
+"""NICs, and disks, that provd stores for one machine."""
+
+_BROADCAST = ip_address("255.255.255.255")
+_RELEASE = re.compile(r"([0-9]{1,4})\.([0-9]{1,4})(?:[.-].{0,40})?", re.DOTALL)
+MOST_MEMORY_MIB = 1 << 30
+
+
+def _release(text: str) -> tuple[int, int]:
+    match = _RELEASE.fullmatch(text)
+    if match is None:
+        raise Invalid(f"{text[:40]!r} is not a release like 9.2")
+    return int(match[1]), int(match[2])
+
+
+def _links(entries: Objects) -> tuple[Link, ...]:
+    """Only those with the MAC address of a single machine."""
+    return tuple(link for entry in entries if (link := _link(entry)) is not None)
+
+
+def _connected(entries: Objects) -> tuple[Link, ...]:
+    return _links(tuple(entry for entry in entries if _is_true(entry.get("carrier"))))
+
+
+def _link(entry: Mapping[str, object]) -> Link | None:
+    """System information has its name as `link`, the report as `name`."""
+    name, mac = entry.get("link", entry.get("name")), entry.get("mac")
+    with suppress(Invalid):
+        if isinstance(name, str) and isinstance(mac, str):
+            return Link(name, Mac.parse(mac))
+    return None
+
+
+def _boot_entries(numbers: tuple[int, ...]) -> tuple[int, ...]:
+    return tuple(number for number in numbers if 0 <= number <= 0xFFFF)[:MAX_REMEMBERED]
+
+
+def _mac(text: str) -> Mac | None:
+    with suppress(Invalid):
+        return Mac.parse(text)
+    return None
+
+
+def _management(entries: Objects) -> Link | None:
+    managed = (_link(entry) for entry in entries if entry.get("is-management") is True)
+    return next(filter(None, managed), None)
+
+
+def _disks(value: object) -> tuple[Disk, ...]:
+    """Those that have a device name. The report is valid without any."""
+    entries = value if isinstance(value, list) else []
+    disks = [
+        evolve(Disk.of_udev(properties), system=_is_true(entry.get("is-bootdisk")))
+        for entry in entries[:MAX_REMEMBERED]
+        if isinstance(entry, dict) and isinstance(properties := entry.get("udev-properties"), dict)
+    ]
+    return tuple(disk for disk in disks if disk.device)
+
+
+def _unicast(address: IPAddress) -> IPAddress:
+    if address.is_multicast or address.is_unspecified or address == _BROADCAST or "%" in str(address):
+        raise Invalid(f"{address} is not the address of one host")
+    return address
+
+
+def _host_keys(lines: Iterable[object]) -> tuple[str, ...]:
+    """Type and base64 of each key, without its comment. Anything else is skipped."""
+    keys: dict[str, None] = {}
+    for line in lines:
+        with suppress(Invalid):
+            keys[" ".join(parse_ssh_public_key(line if isinstance(line, str) else "").split()[:2])] = None
+    return tuple(keys)[:MAX_HOST_KEYS]
+
+
+def _keys_by_type(keys: Mapping[str, object]) -> tuple[str, ...]:
+    return _host_keys(keys.values())
+
+
+def _keys_listed(keys: tuple[object, ...]) -> tuple[str, ...]:
+    if not (found := _host_keys(keys)):
+        raise Invalid("has no SSH host keys, so provd could not verify the host over SSH")
+    return found
+
+
+def _is_true(value: object) -> bool:
+    return value is True
+
+
+def _memory(value: object) -> int | None:
+    return value if type(value) is int and 0 < value <= MOST_MEMORY_MIB else None
+
+
+@frozen(kw_only=True)
+class Dmi:
+    """What the firmware reports about the machine. Often empty, or a placeholder of the vendor."""
+
+    uuid: str = ""
+    serial: str = ""
+    product_name: str = ""
+
+
+def _dmi(value: object) -> Dmi:
+    """Firmware without DMI data, or with other types in it, has an empty one."""
+    system = value if isinstance(value, dict) else {}
+    uuid, serial, name = (
+        text.strip() if isinstance(text := system.get(key), str) else "" for key in ("uuid", "serial", "name")
+    )
+    return Dmi(uuid=uuid, serial=serial, product_name=name)
+
+
+def _serials(dmi: object) -> tuple[str, ...]:
+    """Those of system, mainboard and chassis."""
+    sections = dmi.values() if isinstance(dmi, dict) else ()
+    texts = (section.get("serial") for section in sections if isinstance(section, dict))
+    return real_serials(map(hardware_name, texts))
+
+
+@frozen(kw_only=True)
+class MachineInfo:
+    """What the installer and the live system say about their machine."""
+
+    links: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _links]
+    """In the kernel's order. The one it booted from is not marked."""
+    dmi: Annotated[Dmi, override(rename="dmi.system"), _dmi] = Dmi()
+    serials: Annotated[tuple[str, ...], override(rename="dmi"), _serials] = ()
+
+    @property
+    def model(self) -> str:
+        return one_line(self.dmi.product_name, MAX_NAME)
+
+    @property
+    def stored_links(self) -> tuple[Link, ...]:
+        """Escaped and limited in size."""
+        return tuple(Link(one_line(link.name, MAX_NAME), link.mac) for link in self.links[:MAX_REMEMBERED])
+
+    @property
+    def identity(self) -> Identity:
+        uuid = real_uuid(self.dmi.uuid) or ""
+        return Identity(uuid=uuid, serials=self.serials, product=self.model, links=self.stored_links)
+
+
+@frozen(kw_only=True)
+class SystemInfo(MachineInfo):
+    """The body of the installer's request for an answer, since 8.2."""
+
+    release: Annotated[tuple[int, int], override(rename="iso.release"), _release]
+    """Of the product, e.g. (9, 2)."""
+    product: Annotated[str, override(rename="product.product")]
+    """Its short name: `pve`."""
+
+    @property
+    def installer(self) -> tuple[int, int]:
+        """As a release of Proxmox VE."""
+        return installer_release(self.product, self.release)
+
+    @property
+    def digest(self) -> str:
+        """A hash of the firmware data, to recognize requests from the same machine.
+
+        Machines without real DMI data share it, so callers compare the MAC too.
+        """
+        firmware = repr((self.dmi.uuid.lower(), self.dmi.serial, self.dmi.product_name))
+        return hashlib.sha256(firmware.encode()).hexdigest()[:32]
+
+    @property
+    def hardware(self) -> Hardware:
+        """What provd stores of it, escaped and limited in size."""
+        return Hardware(
+            identity=self.digest,
+            product=self.model,
+            installer=self.installer,
+            links=self.stored_links,
+        )
+
+
+@frozen(kw_only=True)
+class LiveDisk:
+    """A disk as Linux describes it in /sys."""
+
+    device: Annotated[str, hardware_name]
+    model: Annotated[str, hardware_name]
+    serial: Annotated[str, hardware_name]
+    wwid: Annotated[str, hardware_name]
+    size: int
+    """In bytes."""
+    usb: bool
+    vendor: Annotated[str, hardware_name] = ""
+    usb_serial: Annotated[str, hardware_name] = ""
+    rotational: bool = True
+    signatures: tuple[Annotated[str, hardware_name], ...] | None = None
+    """Type and label of each thing on it."""
+    root_pool: tuple[str, ...] = ()
+    """The labels of its partitions that belong to a pool `rpool`."""
+
+    @property
+    def wwn(self) -> str:
+        """As udev spells it."""
+        return f"0x{self.wwid.removeprefix('naa.')}" if self.wwid.startswith("naa.") else self.wwid
+
+    @property
+    def disk(self) -> Disk:
+        found = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
+        if len(found) > 1:
+            found.pop(Content("partitions"), None)
+        return Disk(
+            device=self.device,
+            model=self.model,
+            serial=self.serial or self.usb_serial,
+            other_serial=self.usb_serial,
+            wwn="" if self.wwid.startswith("t10.") else self.wwn,  # That kind only repeats the serial number.
+            as_in_udev=family(self.device) == "nvme" or (self.vendor == "ATA" and not self.usb),
+            size=self.size,
+            rotational=self.rotational,
+            usb=self.usb,
+            contents=None if self.signatures is None else tuple(found),
+            root_pool=tuple(map(PoolMember.parse, self.root_pool[:32])),
+        )
+
+    @property
+    def wiped_disk(self) -> WipedDisk:
+        """Named like udev's ID_SERIAL_SHORT and ID_WWN."""
+        return WipedDisk(
+            names=tuple(filter(None, (self.serial, self.wwn))),
+            device=self.device,
+            model=self.model,
+            serial=self.serial,
+            size=self.size,
+            usb=self.usb,
+            state=DiskState.UNDECIDED,
+        )
+
+
+@frozen(kw_only=True)
+class LiveInfo(MachineInfo):
+    boot: str
+    """A random number of this start."""
+    disks: tuple[LiveDisk, ...]
+    memory_mib: Annotated[int | None, _memory] = None
+    connected: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _connected] = ()
+    """The network cards that have a link."""
+    network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
+    bios: bool | None = None
+
+    @property
+    def described(self) -> str:
+        """Without the disks. The names of network cards are left out, because the installer changes them."""
+        cards = (f"{one.mac} ({'link' if one in self.connected else 'no link'})" for one in self.links[:8])
+        memory = f"; {wording.size(self.memory_mib << 20)} of memory" if self.memory_mib else ""
+        return f"inspected {self.identity.described}{memory}; network cards: {', '.join(cards)}"
+
+    @property
+    def wiped_disks(self) -> list[WipedDisk]:
+        return named([disk.wiped_disk for disk in self.disks], self.boot)
+
+
+@frozen(kw_only=True)
+class InstallReport:
+    """The body of the post-installation webhook, since 8.3.
+
+    Since 9.2.5 the installer sends "unknown" or nothing for what it could not read.
+    """
+
+    fqdn: str
+    host_keys: Annotated[tuple[str, ...], override(rename="ssh-public-host-keys"), _keys_by_type] = ()
+    """`type base64` lines of the new system's SSH host keys."""
+    management: Annotated[Link | None, override(rename="network-interfaces"), _management] = None
+    """None where the installer did not mark one (9.1 and 9.2 do not, with pinned names)."""
+    disks: Annotated[tuple[Disk, ...], _disks] = ()
+    """Without their size: the installer reports the space that it was told to use."""
+    processor: Annotated[str, override(rename="cpu-info.model"), hardware_name] = ""
+    secure_boot: Annotated[bool, override(rename="boot-info.secureboot"), _is_true] = False
+
+
+@frozen(kw_only=True)
+class PhoneHome:
+    """What the first-boot script posts from the new system.
+
+    `ip` may be any unicast address: the caller checks whether it is the sender's.
+    """
+
+    ip: Annotated[IPAddress, _unicast]
+    uuid: Annotated[str | None, real_uuid]
+    mac: Annotated[Mac | None, _mac] = None
+    host_keys: Annotated[tuple[str, ...], _keys_listed]
+    memory_mib: Annotated[int | None, _memory] = None
+    """None: the script is older than this field, or the kernel did not report it."""
+    firmware: Annotated[str, hardware_name] = ""
+    """Version and date of BIOS or UEFI."""
+
+    def validation_errors(self) -> Iterator[tuple[KeyPath, str]]:
+        if self.uuid is None and self.mac is None:
+            yield ("mac",), "must be a MAC address where the firmware has no UUID"
+
+    @property
+    def hardware_id(self) -> str:
+        return self.uuid or f"mac-{self.mac}"
+
+
+def parse_system_info(body: bytes) -> SystemInfo:
+    """Raises `BadDocument`."""
+    return _parse(SystemInfo, body)
+
+
+def parse_live_info(body: bytes) -> LiveInfo:
+    """Raises `BadDocument`."""
+    return _parse(LiveInfo, body)
+
+
+def _udev_disks(devices: Mapping[str, Mapping[str, object]]) -> tuple[Disk, ...]:
+    return tuple(disk for disk in map(Disk.of_udev, devices.values()) if family(disk.device))
+
+
+def _udev_macs(devices: Mapping[str, Mapping[str, object]]) -> tuple[Mac, ...]:
+    return tuple(filter(None, (_mac(str(card.get("ID_NET_NAME_MAC"))[3:]) for card in devices.values())))
+
+
+@frozen(kw_only=True)
+class UdevInfo:
+    """The installer's run-env-udev.json."""
+
+    disks: Annotated[tuple[Disk, ...], _udev_disks]
+    nics: Annotated[tuple[Mac, ...], _udev_macs] = ()
+    network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
+    """The relay adds them."""
+
+
+def parse_udev_info(body: bytes) -> UdevInfo:
+    """Raises `BadDocument`."""
+    return _parse(UdevInfo, body)
+
+
+def parse_install_report(body: bytes) -> InstallReport:
+    """Raises `BadDocument`."""
+    return _parse(InstallReport, body)
+
+
+def parse_phone_home(body: bytes) -> PhoneHome:
+    """Raises `BadDocument`."""
+    return _parse(PhoneHome, body)
+
+
+def _parse(kind: type[T], body: bytes) -> T:
+    document = parse_json(body)
+    if isinstance(document, dict):  # keys of the second level are called `iso.release`
+        sections = [(name, section) for name, section in document.items() if isinstance(section, dict)]
+        inner = {f"{name}.{key}": value for name, section in sections for key, value in section.items()}
+        document = {**inner, **document}
+    try:
+        return input_parser.parse(kind, document, PARSER)
+    except InputErrors as exc:
+        raise BadDocument(str(exc)) from exc
+
+
+def report_token(body: bytes) -> Secret:
+    """The webhook's `auth-token`, which the report repeats since PVE 9.2. Empty where there is none."""
+    with suppress(BadDocument):
+        document = parse_json(body)
+        if isinstance(document, dict) and isinstance(token := document.get("token"), str):
+            return Secret(token)
+    return Secret("")

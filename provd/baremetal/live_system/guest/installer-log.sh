@@ -1,0 +1,29 @@
+# Shortens the log of the Proxmox installer to less than 64 KiB. provd/baremetal/installer/log.py reads the result.
+
+# The installer logs its configuration with the hash of the root password, and URLs with tokens.
+without_secrets() {
+    tr -d '\000' | sed -E '
+        s/(got installation config:).*/\1 [removed]/
+        s/\$[0-9a-z]+\$[^ "]*/[removed]/g
+        s/(token"? ?[=:] ?"?)[^ "&]*/\1[removed]/g'
+}
+
+one_line_per_percent() {
+    awk '$2 != "progress" || !seen[int($3)]++'
+}
+
+# section FILE BYTES FILTER...: secrets are removed first, because half of one would not be recognized.
+section() {
+    file=$1 bytes=$2
+    shift 2
+    [ -s "$file" ] || return 0
+    echo "==> ${file##*/} <=="
+    "$@" <"$file" | without_secrets | cut -c 1-1000 | tail -c "$bytes"
+}
+
+# installer_log DIRECTORY
+installer_log() {
+    section "$1/fetch_answer.log" 4000 cat
+    section "$1/auto_installer.log" 24000 one_line_per_percent
+    section "$1/install-low-level-start-session.log" 32000 tail -n 300
+}

@@ -1,0 +1,124 @@
+"""Builds the part of the live system that is the same for all machines, from programs of provd's machine."""
+
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Iterator, Mapping
+from importlib.resources import files
+from pathlib import Path, PurePath
+
+from attrs import field, frozen
+
+from provd.baremetal.live_system import cpio
+
+SYSTEM_DIRECTORIES = ("/usr/local/sbin", "/usr/sbin", "/sbin")
+"""Often not in the PATH of users."""
+BUSYBOX = "busybox"
+GUEST = files("provd.baremetal.live_system").joinpath("guest")
+DIRECTORIES = ("bin", "dev", "etc", "lib", "proc", "sys", "tasks", "tmp")
+
+TOOLS = ("blkid", "hdparm", "memtester", "nvme", "smartctl")
+"""Programs that only some tasks need."""
+
+ELF, EM_X86_64 = b"\x7fELF", 62
+"""See elf(5)."""
+
+INSTALLER_INIT = 1
+"""An inode number."""
+
+
+@frozen
+class LiveSystem:
+    archive: bytes
+    """Empty if a program is missing that every task needs."""
+    problem: str = ""
+    """What is missing, and what to do."""
+    binaries: Mapping[str, Path] = field(factory=dict)
+    """Files of provd's machine by their names in the live system. They are only read for downloads."""
+    tools: Mapping[str, Path] = field(factory=dict)
+    """The same for programs that only some tasks need, with their libraries."""
+
+    def is_usable(self) -> bool:
+        """False also if busybox was removed after provd started."""
+        return bool(self.archive) and all(path.exists() for path in self.binaries.values())
+
+    def lacks(self, *programs: str) -> list[str]:
+        """Those that are not installed on provd's machine."""
+        return [name for name in programs if f"provd/bin/{name}" not in self.tools]
+
+
+def build_system() -> LiveSystem:
+    """Blocks for a moment: call it in a worker thread."""
+    busybox = find_program(BUSYBOX)
+    if busybox is None or libraries(busybox):
+        return LiveSystem(b"", "install busybox-static, then restart provd")
+    if is_for_other_processor(busybox):
+        return LiveSystem(b"", f"{busybox} does not run on the hosts: run provd on an x86-64 machine")
+    tools = find_tools()
+    directories = {str(parent) for name in tools for parent in PurePath(name).parents[:-2]}
+    entries = [
+        *keep_init(),
+        *(cpio.directory(name) for name in sorted({f"provd/{name}" for name in DIRECTORIES} | directories)),
+        *(cpio.file(f"provd/{name}", content, 0o755) for name, content in scripts()),
+    ]
+    return LiveSystem(cpio.archive(entries), binaries={"provd/bin/busybox": busybox}, tools=tools)
+
+
+def keep_init() -> list[cpio.Entry]:
+    """Make /init ours, and keep the installer's as /provd/installer-init.
+
+    The kernel parameter `rdinit` would do this too, but the installer copies it into the command line of the
+    new system, which could not boot then. An archive cannot rename files, but it can add links to a file that
+    it contains. So the first entry claims to be /init. Linux cannot write it, because the directory in its
+    path does not exist yet, but remembers its inode (init/initramfs.c).
+    """
+
+    def claim(name: str) -> cpio.Entry:
+        return cpio.Entry(name=name, mode=0o100755, inode=INSTALLER_INIT, links=2)
+
+    return [
+        cpio.directory("provd"),
+        claim("provd/initrd/init"),
+        cpio.link("provd/initrd", "/"),
+        claim("provd/installer-init"),
+        cpio.link("init", "provd/init"),
+    ]
+
+
+def find_tools() -> Mapping[str, Path]:
+    """Those that this machine has, and their libraries where their loader looks for them."""
+    programs = {f"provd/bin/{name}": program for name in TOOLS if (program := find_program(name))}
+    found = {library for program in programs.values() for library in libraries(program)}
+    return {**programs, **{f"provd{library}": library for library in sorted(found)}}
+
+
+def scripts() -> Iterator[tuple[str, bytes]]:
+    for directory, prefix in ((GUEST, ""), (GUEST.joinpath("tasks"), "tasks/")):
+        for script in sorted(directory.iterdir(), key=lambda one: one.name):
+            if script.is_file():
+                yield prefix + script.name, script.read_bytes()
+
+
+def find_program(name: str) -> Path | None:
+    found = shutil.which(name, path=os.pathsep.join([*os.get_exec_path(), *SYSTEM_DIRECTORIES]))
+    return Path(found).resolve() if found else None
+
+
+def is_for_other_processor(program: Path) -> bool:
+    """Hosts are x86-64 machines, but provd may run on a Raspberry Pi."""
+    with program.open("rb") as file:
+        header = file.read(20)
+    return header.startswith(ELF) and int.from_bytes(header[18:], "little") != EM_X86_64
+
+
+def libraries(program: Path) -> list[Path]:
+    """The shared libraries of a program, and the loader for them."""
+    with program.open("rb") as file:
+        if file.read(4) != ELF:
+            return []  # a script: the variable below would apply to its interpreter
+    # With this variable, the loader prints them instead of starting the program (ld.so(8)). A static program
+    # has no loader, and prints its help.
+    environ = {**os.environ, "LD_TRACE_LOADED_OBJECTS": "1"}
+    done = subprocess.run([program], env=environ, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    return [Path(path) for path in re.findall(r"(/\S+) \(0x", done.stdout)]

@@ -1,0 +1,177 @@
+"""Switches machines on and off with the drivers of their server type."""
+
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+
+import trio
+from attrs import frozen
+
+from provd.baremetal.power.confirmation import wait_for_state
+from provd.baremetal.power.driver import Driver
+from provd.baremetal.power.passwords import PowerPasswords
+from provd.baremetal.power.pinned_client import origin_of
+from provd.baremetal.power.wake_on_lan import Lan, WakeOnLanDriver
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.power import (
+    Commands,
+    HttpCalls,
+    PowerAction,
+    PowerDriver,
+    PowerFailed,
+    PowerState,
+    WakeOnLan,
+    expand,
+)
+from provd.domain.errors import Conflict, Superseded
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import State
+from provd.store import hosts
+from provd.store.baremetal import power, wipes
+from provd.store.host_changes import Fleet
+
+BY_HAND = "start or restart the machine by hand, and choose network boot (F12 on most machines)"
+
+DRIVER_SECONDS = 60.0
+"""BMCs are slow, but not slower than this."""
+
+PERFORM: Mapping[PowerAction, Callable[[Driver], Awaitable[None]]] = {
+    PowerAction.ON: lambda driver: driver.on(),
+    PowerAction.OFF: lambda driver: driver.off(),
+    PowerAction.RESET: lambda driver: driver.reset(),
+    PowerAction.NETWORK_BOOT: lambda driver: driver.boot_from_network_once(),
+}
+
+STATE_AFTER = {
+    PowerAction.ON: PowerState.ON,
+    PowerAction.OFF: PowerState.OFF,
+    PowerAction.RESET: PowerState.ON,
+}
+
+CUTS_POWER = frozenset({PowerAction.OFF, PowerAction.RESET})
+
+
+@frozen(eq=False)
+class PowerControl:
+    fleet: Fleet
+    server_types: ServerTypes
+    passwords: PowerPasswords
+    find_lan: Callable[[], Lan | None]
+    """None: provd has no address on the hosts' LAN."""
+
+    def drivers(self, host: Host) -> Sequence[PowerDriver]:
+        """In the order in which they are tried. Without settings: Wake-on-LAN, if that is possible."""
+        server_type = self.server_types.of(host)
+        found: Sequence[PowerDriver] = host.options.power or (server_type.power if server_type else ())
+        if not found and not host.is_test and self.find_lan() is not None:
+            found = [WakeOnLan()]
+        return [expand(driver, host.hostname, str(host.mac)) for driver in found]
+
+    async def act(self, host_id: HostId, action: PowerAction, by: str) -> str:
+        """Use the first driver that can do it. Returns a message. Raises `PowerFailed` and `Conflict`."""
+        host = self.fleet.host(host_id)
+        if action in CUTS_POWER and host.state is State.INSTALLING:
+            raise Conflict(
+                f"the installer is writing to the disks of {host.hostname}. Cancel the rebuild first"
+            )
+        if action in CUTS_POWER and self.fleet.store.read(lambda db: wipes.is_erasing(db, host.id)):
+            raise Conflict(f"the disks of {host.hostname} are being erased. Cancel the erasure first")
+        await self.fleet.authority.require()
+        failures = []
+        for driver in self.drivers(host):
+            try:
+                await self.perform(host, driver, action)
+            except PowerFailed as exc:
+                failures.append(str(exc))
+                continue
+            said = f"{action.label} sent through {driver.name}, which {_evidence(driver, action)}"
+            await self.note(host, f"{said} (requested by {by})")
+            return said
+        if not failures:
+            raise Conflict(
+                f"{host.hostname} has no power driver: list one under `power` in its server type, or set"
+                " pxe.enabled: true for Wake-on-LAN"
+            )
+        raise PowerFailed("; ".join(failures))
+
+    async def trust_certificates(self, host_id: HostId, by: str) -> None:
+        """Pin the current certificates of the host's drivers at the next connection."""
+        host = self.fleet.host(host_id)
+        urls = [driver.server for driver in self.drivers(host) if driver.server is not None]
+        await self.fleet.store.write(lambda db: [power.unpin(db, origin_of(url)) for url in urls])
+        await self.note(host, f"{by} trusts the current certificates of its power drivers")
+
+    async def perform(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """Send an action and confirm it. Raises `PowerFailed`."""
+        await self.send(host, driver, action)
+        await self.confirm(host, driver, action)
+
+    async def send(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """Raises `PowerFailed`, also if there is no answer."""
+        try:
+            await self.fleet.authority.require()
+        except Superseded as exc:
+            raise PowerFailed(str(exc)) from exc
+        with deadline(driver, steps=3 if action is PowerAction.RESET else 1):  # It may be off, wait and on.
+            await PERFORM[action](self._open(host, driver))
+
+    async def confirm(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """Wait for the state that follows an action, if the driver can tell. Raises `PowerFailed`."""
+        if action in STATE_AFTER and driver.reports_state:
+            with deadline(driver):
+                await wait_for_state(self._open(host, driver), driver.name, STATE_AFTER[action])
+
+    async def state(self, host: Host, driver: PowerDriver) -> PowerState:
+        """Raises `PowerFailed`, also if there is no answer."""
+        with deadline(driver):
+            return await self._open(host, driver).state()
+
+    async def find_working(self, host: Host) -> PowerDriver | None:
+        """The first driver that answers. None: the host has none. Raises `PowerFailed` if all fail."""
+        failures = []
+        for driver in self.drivers(host):
+            try:
+                await self.state(host, driver)
+            except PowerFailed as exc:
+                failures.append(str(exc))
+            else:
+                return driver
+        if failures:
+            raise PowerFailed("; ".join(failures))
+        return None
+
+    async def note(
+        self, host: Host, message: str, level: Level = Level.INFO, event: Event = Event.HOST_POWER
+    ) -> None:
+        await self.fleet.note(NewActivity(event=event, message=message, level=level, host_id=host.id))
+
+    def _open(self, host: Host, settings: PowerDriver) -> Driver:
+        if isinstance(settings, WakeOnLan):
+            return WakeOnLanDriver(mac=host.mac, lan=self.find_lan())
+        for other in self.fleet.store.read(hosts.everyone):
+            if other.id != host.id and settings in self.drivers(other):
+                raise PowerFailed(
+                    f"{settings.name} is set for {other.hostname} too, so provd cannot know which machine it"
+                    " controls. Use {hostname} in the settings of a server type, or set `power` for each host"
+                )
+        store, password = self.fleet.store, self.passwords.find(self.fleet.store, host, settings)
+        from provd.baremetal.power.open_driver import open_driver  # few hosts have one
+
+        return open_driver(settings, password, store)
+
+
+def _evidence(driver: PowerDriver, action: PowerAction) -> str:
+    """What provd knows after it has performed an action."""
+    if action in STATE_AFTER and driver.reports_state:
+        return f"reports that the power is {STATE_AFTER[action]}"
+    return "cannot confirm it" if isinstance(driver, HttpCalls | Commands | WakeOnLan) else "confirmed it"
+
+
+@contextmanager
+def deadline(driver: PowerDriver, steps: int = 1) -> Iterator[None]:
+    seconds = steps * DRIVER_SECONDS
+    try:
+        with trio.fail_after(seconds):
+            yield
+    except trio.TooSlowError as exc:
+        raise PowerFailed(f"{driver.name} did not answer within {seconds:.0f} s") from exc

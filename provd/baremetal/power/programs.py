@@ -1,0 +1,47 @@
+"""Runs the programs that some power drivers need."""
+
+import os
+from collections.abc import Mapping, Sequence
+from subprocess import CompletedProcess
+
+import trio
+
+from provd.domain.baremetal.power import PowerFailed
+from provd.domain.text.secrets import Secret, without
+from provd.domain.text.untrusted_json import one_line
+from provd.system.installation import in_docker
+
+SEARCHED = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+PACKAGES = {"ipmitool": "ipmitool", "fence": "fence-agents"}
+"""By the start of a program's name."""
+
+
+async def run(
+    command: Sequence[str], *, stdin: str = "", environ: Mapping[str, str] | None = None
+) -> "CompletedProcess[bytes]":
+    """Raises `PowerFailed` if the program cannot be started."""
+    try:
+        return await trio.run_process(
+            command,
+            stdin=stdin.encode(),
+            env={"PATH": SEARCHED, "LANG": "C.UTF-8", "HOME": "/nonexistent", **(environ or {})},
+            capture_stdout=True,
+            capture_stderr=True,
+            check=False,
+        )
+    except FileNotFoundError as exc:
+        package = next((name for start, name in PACKAGES.items() if command[0].startswith(start)), None)
+        advice = f": apt install {package}" if package else ""
+        if in_docker():
+            advice = ": add its package to FENCE_AGENTS, as `provd manual docker` describes"
+        raise PowerFailed(f"{command[0]} is not installed on provd's machine{advice}") from exc
+    except OSError as exc:
+        raise PowerFailed(f"{command[0]} cannot be started: {os.strerror(exc.errno or 0)}") from exc
+
+
+def failure(command: str, done: "CompletedProcess[bytes]", password: Secret | None) -> PowerFailed:
+    """With the last lines that the program printed."""
+    printed = (done.stderr + b"\n" + done.stdout).decode(errors="replace")
+    lines = [line.strip() for line in printed.splitlines() if line.strip()]
+    told = one_line(without(password, "; ".join(lines[-2:])), 300)
+    return PowerFailed(f"{command} failed: {told or f'exit status {done.returncode}'}")

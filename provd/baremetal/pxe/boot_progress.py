@@ -1,0 +1,358 @@
+"""The boot trail: how far the network boot of each machine is, and a warning when the next step is missing.
+
+Anyone on the LAN can send packets at any rate. So `heard` only updates bounded data in memory, and other
+tasks write the activity log. A repeated step is logged once. Steps beyond a limit are only counted, and the
+count is logged.
+
+The trail is in memory and starts again with the daemon. The activity log keeps the history.
+"""
+
+import logging
+import math
+from collections import OrderedDict, deque
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+import trio
+from attrs import Factory, define, evolve, frozen
+
+from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.errors import StoreUnavailable
+from provd.domain.hosts import Discovery, Host, HostId, Mac
+from provd.domain.lifecycle import Boots
+from provd.domain.text.untrusted_json import one_line
+from provd.operations.progress.timeline import ExpectedContact, Setting, expected_after
+from provd.store import hosts, operations
+from provd.store.baremetal import disk_selections
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import now
+from provd.store.host_changes import MESSAGE_LIMIT, Fleet
+from provd.system.rate_limit import RateLimit
+
+log = logging.getLogger("provd.trail")
+
+REPEATED_SECONDS = 60.0
+"""A step that repeats within this time is not logged again, unless another step came in between."""
+NEW_BOOT_SECONDS = 300.0
+"""A machine that repeats a first step after a longer pause was restarted."""
+
+MACHINES = 512
+CONTACTS = 64
+"""Logged steps to keep for each machine."""
+HOST_LINES, HOST_LINE_SECONDS = 40, 20.0
+"""Activity rows of one host at once, and the time until the next one. A boot has about ten."""
+
+BEGINNINGS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
+"""The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
+
+REPORTED_ELSEWHERE = frozenset({Hop.SCRIPT, Hop.ANSWER, Hop.REPORT, Hop.PHONE_HOME})
+"""These change the host's state, and `operations` logs them in the same transaction."""
+
+ORDER = {hop: place for place, hop in enumerate(Hop)}
+
+
+@frozen(kw_only=True)
+class Heard:
+    contact: Contact
+    at: datetime
+
+
+@frozen(kw_only=True)
+class Station:
+    """A step of one boot."""
+
+    message: str
+    first: datetime
+    last: datetime
+    times: int = 1
+
+
+@frozen(kw_only=True)
+class Missing:
+    """What should have followed a step, but did not."""
+
+    after: Hop
+    next: tuple[Hop, ...]
+    message: str
+    at: datetime
+
+
+@frozen(kw_only=True)
+class Watch:
+    """A machine must take its next step before `due`, on Trio's clock."""
+
+    after: Hop
+    expectation: ExpectedContact
+    since: datetime
+    due: float
+
+    @property
+    def due_at(self) -> datetime:
+        return self.since + timedelta(seconds=self.expectation.seconds)
+
+
+@define
+class Boot:
+    """Everything from one power-on to the next. `Hop` limits its size."""
+
+    stations: dict[Hop, Station] = Factory(dict)
+    latest: Hop | None = None
+    missing: dict[Hop, Missing] = Factory(dict)
+    """By the step after which the next one is missing. Logged once, and kept even if that comes later."""
+    firmware: str = ""
+    """As the firmware reports it. iPXE's report is the fallback: it does not know of HTTP boot."""
+
+
+@frozen(kw_only=True)
+class PresentBoot:
+    """A copy of a machine's current boot."""
+
+    stations: Mapping[Hop, Station]
+    latest: Hop
+    watch: Watch | None
+    missing: Missing | None
+
+
+@define
+class Machine:
+    registered: bool = False
+    boot: Boot = Factory(Boot)
+    contacts: deque[Heard] = Factory(lambda: deque(maxlen=CONTACTS))
+    last: Heard | None = None
+    address: str = ""
+    heard_at: float = -math.inf
+    logged_at: float = -math.inf
+    watch: Watch | None = None
+
+    def note(self, heard: Heard, at: float) -> bool:
+        """Whether to log it."""
+        hop = heard.contact.hop
+        if hop in BEGINNINGS and (at - self.heard_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)):
+            self.boot, self.watch = Boot(), None
+        same = self.boot.latest is hop and self.last is not None and self.last.contact == heard.contact
+        repeated = same and at - self.logged_at < REPEATED_SECONDS
+        before = self.boot.stations.get(hop, Station(message="", first=heard.at, last=heard.at, times=0))
+        self.boot.stations[hop] = evolve(
+            before, message=heard.contact.message, last=heard.at, times=before.times + 1
+        )
+        self.boot.latest, self.last, self.heard_at = hop, heard, at
+        self.address = heard.contact.address or self.address
+        if heard.contact.firmware and (hop is not Hop.IPXE or not self.boot.firmware):
+            self.boot.firmware = heard.contact.firmware
+        if not repeated:
+            self.logged_at = at
+            self.contacts.append(heard)
+        return not repeated
+
+    def _is_before_latest(self, hop: Hop) -> bool:
+        return self.boot.latest is not None and ORDER[hop] < ORDER[self.boot.latest]
+
+
+class BootTrail:
+    """Call `heard` for each step of a machine, and run `serve` in one task."""
+
+    def __init__(
+        self,
+        fleet: Fleet,
+        *,
+        public_url: str,
+        installer_url: str,
+        own_images: bool,
+        pxe: bool = True,
+        downloading: Callable[[HostId], bool] = lambda host_id: False,
+    ) -> None:
+        """`own_images`: provd serves kernel, initrd and ISO. `pxe`: it answers DHCP and TFTP.
+
+        `downloading`: whether a host downloads one of these files now.
+        """
+        self.expected_hops: tuple[Hop, ...] = (
+            *((Hop.DISCOVER, Hop.LOADER, Hop.IPXE) if pxe else ()),
+            Hop.SCRIPT,
+            *((Hop.KERNEL, Hop.INITRD) if own_images else ()),
+            Hop.ANSWER,
+        )
+        """The steps of a network installation that provd must see."""
+        self.discovered_machines = DiscoveredMachines(fleet)
+        self._fleet = fleet
+        self._public_url = public_url
+        self._installer_url = installer_url
+        self._own_images = own_images
+        self._downloading = downloading
+        self._stopped, self.stopped = trio.open_memory_channel[Host](MACHINES)
+        """Hosts whose boot did not go on, while the installer is offered."""
+        self._machines: OrderedDict[Mac, Machine] = OrderedDict()
+        self._lines = RateLimit(HOST_LINES, HOST_LINE_SECONDS)
+        self._work = ChangeSignal()
+        self._lost_due = math.inf
+        self._lost_logged = 0
+        self.lost = 0
+        """Steps that were not logged because there were too many."""
+
+    def heard(self, contact: Contact) -> None:
+        """Record a step of a machine. Never blocks, and uses bounded memory."""
+        with suppress(StoreUnavailable):  # the machine gets its answer anyway
+            self._hear(contact)
+
+    def _hear(self, contact: Contact) -> None:
+        contact = evolve(contact, message=one_line(contact.message, MESSAGE_LIMIT))
+        at, heard = trio.current_time(), Heard(contact=contact, at=now())
+        host = self._host_of(contact.mac)
+        machine = self._machine(contact.mac, registered=host is not None)
+        is_new = machine.note(heard, at)
+        self._expect(machine, host, heard, at)
+        if is_new and host is None:
+            self.discovered_machines.sighted(
+                contact.mac,
+                machine.address or "an unknown address",
+                contact.message,
+                machine.boot.firmware or contact.firmware,
+                contact.label,
+            )
+        elif is_new and host is not None and contact.hop not in REPORTED_ELSEWHERE:
+            if self._lines.allows(contact.mac):
+                self._fleet.note_soon(
+                    NewActivity(event=Event(f"boot.{contact.hop}"), message=contact.message, host_id=host.id)
+                )
+            else:
+                self.lost += 1
+                self._lost_due = min(self._lost_due, at + 60.0)
+        self._work.notify()
+
+    async def serve(self) -> None:
+        """Log unknown machines and missing steps, until cancelled."""
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(self.discovered_machines.serve)
+            await self._watch()
+
+    async def _watch(self) -> None:
+        while True:
+            changed = self._work.next()
+            due, late = min(
+                ((machine.watch.due, mac) for mac, machine in self._machines.items() if machine.watch),
+                default=(math.inf, None),
+            )
+            if late is not None and due <= trio.current_time():
+                await self._report_missing(late)
+            elif self._lost_due <= trio.current_time():
+                await self._report_omitted()
+            else:
+                with trio.move_on_at(min(due, self._lost_due)):
+                    await changed.wait()
+
+    # --- reading ---
+
+    def has_contacted(self, mac: Mac, since: float) -> bool:
+        """Whether it took a step after `since`, on Trio's clock."""
+        machine = self._machines.get(mac)
+        return machine is not None and machine.heard_at > since
+
+    async def wait_contact(self, mac: Mac, since: float) -> None:
+        """Returns when the machine has taken a step after `since`, on Trio's clock."""
+        while not self.has_contacted(mac, since):
+            await self._work.next().wait()
+
+    def trail_of(self, mac: Mac) -> list[Heard]:
+        """The logged steps of a machine, registered or not, oldest first."""
+        machine = self._machines.get(mac)
+        return list(machine.contacts) if machine else []
+
+    def last_of(self, mac: Mac) -> Heard | None:
+        """Its last step, logged or not."""
+        machine = self._machines.get(mac)
+        return machine.last if machine else None
+
+    def boot_of(self, mac: Mac) -> PresentBoot | None:
+        machine = self._machines.get(mac)
+        if machine is None or machine.boot.latest is None:
+            return None
+        return PresentBoot(
+            stations=dict(machine.boot.stations),
+            latest=machine.boot.latest,
+            watch=machine.watch,
+            missing=machine.boot.missing.get(machine.boot.latest),
+        )
+
+    # --- recording ---
+
+    def _host_of(self, mac: Mac) -> Host | None:
+        found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
+        return found[0] if found else None
+
+    def _machine(self, mac: Mac, *, registered: bool) -> Machine:
+        """Created if needed. Drops the machine that has been silent longest, unregistered ones first."""
+        machine = self._machines.setdefault(mac, Machine())
+        machine.registered = registered
+        self._machines.move_to_end(mac)
+        if len(self._machines) > MACHINES:
+            oldest = next(iter(self._machines))
+            del self._machines[next((m for m, one in self._machines.items() if not one.registered), oldest)]
+        return machine
+
+    def _expect(self, machine: Machine, host: Host | None, heard: Heard, at: float) -> None:
+        """Watch for the next step while the installer is offered."""
+        before, machine.watch = machine.watch, None
+        hop = heard.contact.hop
+        if host is None or not self._is_offered_installer(host) or hop in machine.boot.missing:
+            return
+        expectation = expected_after(hop, self._setting(host))
+        if expectation is None:
+            return
+        if before is not None and before.after is hop and expectation.from_first:
+            machine.watch = before
+        else:
+            machine.watch = Watch(
+                after=hop, expectation=expectation, since=heard.at, due=at + expectation.seconds
+            )
+
+    def _is_offered_installer(self, host: Host) -> bool:
+        return (
+            self._fleet.boots(host) is Boots.INSTALLER
+            and self._fleet.store.read(lambda db: operations.active_on(db, host.id)) is not None
+        )
+
+    def _setting(self, host: Host) -> Setting:
+        return Setting(
+            public_url=self._public_url,
+            installer_url=self._installer_url,
+            own_images=self._own_images,
+            discovery=host.options.discovery or Discovery.OFFER,
+            loader=host.options.loader,
+            memory_mib=host.memory_mib,
+        )
+
+    # --- logging ---
+
+    async def _report_missing(self, mac: Mac) -> None:
+        """Log a missing step, unless the installer is withdrawn, or the machine downloads or waits."""
+        machine = self._machines[mac]
+        watch, machine.watch = machine.watch, None
+        host = self._host_of(mac)
+        if watch is None or host is None or not self._is_offered_installer(host):
+            return
+        waits = self._fleet.store.read(lambda db: disk_selections.is_asking(db, host.id))
+        if waits or self._downloading(host.id):
+            machine.watch = evolve(watch, due=trio.current_time() + watch.expectation.seconds, since=now())
+            return
+        message = watch.expectation.missing(self._setting(host))
+        machine.boot.missing[watch.after] = Missing(
+            after=watch.after, next=watch.expectation.next, message=message, at=now()
+        )
+        await self._fleet.note(
+            NewActivity(event=Event.BOOT_MISSING_HOP, message=message, level=Level.WARNING, host_id=host.id)
+        )
+        with suppress(trio.WouldBlock):
+            self._stopped.send_nowait(host)
+
+    async def _report_omitted(self) -> None:
+        count, self._lost_logged, self._lost_due = self.lost - self._lost_logged, self.lost, math.inf
+        await self._fleet.note(
+            NewActivity(
+                event=Event.BOOT_FLOOD,
+                message=f"{count} requests of booting machines were not logged, because there were too many "
+                "within a minute. Check the LAN for a device that sends them continuously",
+                level=Level.WARNING,
+            )
+        )

@@ -1,0 +1,313 @@
+"""Runs the boot servers (proxy DHCP and TFTP) and reports what machines do with them.
+
+They run while the interface has its address. After a power failure, that may take longer than provd's start.
+"""
+
+import logging
+from collections import Counter
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from ipaddress import IPv4Address, IPv4Interface, ip_address
+from pathlib import Path
+
+import trio
+from attrs import define, evolve, field
+
+from provd.baremetal.images.downloads import Progress
+from provd.baremetal.images.installer_files import ISO, KERNEL, MERGED
+from provd.baremetal.images.live_file import LIVE
+from provd.baremetal.images.signed_loaders import GRUB, SHIM
+from provd.baremetal.power.wake_on_lan import Lan
+from provd.baremetal.pxe import interfaces
+from provd.baremetal.pxe.capture import PacketRecorder
+from provd.baremetal.pxe.database_policy import HostBootPolicy
+from provd.baremetal.pxe.dhcp import server as dhcp_server
+from provd.baremetal.pxe.dhcp.proxy import Directions, Ports
+from provd.baremetal.pxe.ipxe.boot_files import BootFiles
+from provd.baremetal.pxe.ipxe.loaders import Loaders, identify, load_loaders
+from provd.baremetal.pxe.neighbours import Neighbours
+from provd.baremetal.pxe.tftp import server as tftp_server
+from provd.baremetal.pxe.tftp.transfer import Outcome, Read
+from provd.config.provisioning import Config, PxeSection, ServerSection
+from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.errors import ConfigError, NotFound, leaves_of
+from provd.domain.hosts import HostId, Mac
+from provd.domain.text import wording
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+
+log = logging.getLogger("provd.netboot")
+
+TFTP_PORT = 69
+RETRY_SECONDS = 10.0
+"""Pause after a failed start, as when another program uses a port."""
+
+WHOLE = frozenset({ISO, MERGED})
+"""A machine that has downloaded one of these has everything the installer needs to start."""
+
+
+@define(kw_only=True)
+class NetworkBoot:
+    """State shared by the boot servers and the web interface."""
+
+    address: IPv4Interface | None
+    """provd's current address on the provisioning LAN. None: it has none, or `pxe.enabled` is false."""
+    trouble: str = ""
+    """Why the boot servers do not run."""
+    loaders: Loaders
+    files: BootFiles
+    neighbours: Neighbours
+    recorder: PacketRecorder
+    dhcp_replies: Counter[str] = field(factory=Counter)
+    """By message type, since the start."""
+    tftp_transfers: Counter[str] = field(factory=Counter)
+    """By outcome, since the start."""
+    tftp_bytes: Counter[str] = field(factory=Counter)
+    """Sent, by outcome."""
+
+    @property
+    def has_shim(self) -> bool:
+        """Whether machines with Secure Boot can boot."""
+        return {SHIM, GRUB} <= self.loaders.by_name.keys()
+
+    @property
+    def shim_source(self) -> Path:
+        """The directory with shim."""
+        return self.loaders.by_name[SHIM].path.parent
+
+    def use_signed_loaders(self, directory: Path) -> None:
+        """Serve shim and GRUB from the directory of an image, if it has them."""
+        found = {}
+        for name in (SHIM, GRUB):
+            with suppress(OSError):
+                path = directory / name
+                if loader := identify(name, path, path.read_bytes()):
+                    found[name] = loader
+        if len(found) == 2:
+            self.loaders = evolve(self.loaders, by_name={**self.loaders.by_name, **found})
+            self.files.use(self.loaders)
+
+    @property
+    def lan(self) -> Lan | None:
+        if self.address is None:
+            return None
+        return Lan(address=self.address.ip, broadcast=interfaces.broadcast_of(self.address))
+
+    def base_url(self, server: ServerSection) -> str:
+        """provd's URL for machines on the provisioning LAN."""
+        return url_at(server, self.address.ip) if self.address is not None else server.public_url
+
+    def mac_of(self, address: str) -> Mac | None:
+        """The MAC that uses an IPv4 address, if known."""
+        try:
+            return self.neighbours.mac_of(IPv4Address(address))
+        except ValueError:
+            return None
+
+    def other_sender(self, address: str, expected: Mac) -> Mac | None:
+        """See `Neighbours.other_sender`."""
+        try:
+            return self.neighbours.other_sender(IPv4Address(address), expected)
+        except ValueError:
+            return None
+
+
+def open_network_boot(config: Config) -> NetworkBoot:
+    """Never fails: `Loaders.problems` and `NetworkBoot.trouble` tell what is missing."""
+    pxe = config.pxe
+    loaders = Loaders(directory=pxe.loader_dir, by_name={}, usual={})
+    if pxe.enabled:
+        try:
+            loaders = load_loaders(pxe.loader_dir, pxe.loaders)
+        except ConfigError as exc:
+            loaders = evolve(loaders, complaints=(str(exc),))
+        for sentence in loaders.problems():
+            log.warning("%s", sentence)
+    return NetworkBoot(
+        address=find_address(pxe)[0] if pxe.enabled else None,
+        loaders=loaders,
+        files=BootFiles(loaders),
+        neighbours=Neighbours(),
+        recorder=PacketRecorder(),
+    )
+
+
+def find_address(pxe: PxeSection) -> tuple[IPv4Interface | None, int, str]:
+    """provd's address on the provisioning LAN and the index of the interface, or else what is missing."""
+    name, subnet = pxe.lan
+    try:
+        interface = interfaces.find(name)
+        return interfaces.address_in(interface, subnet), interface.index, ""
+    except (ConfigError, OSError) as exc:
+        return None, 0, str(exc)
+
+
+async def serve(
+    config: Config,
+    boot: NetworkBoot,
+    boot_policy: HostBootPolicy,
+    *,
+    task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
+) -> None:
+    """Serve DHCP and TFTP until cancelled, whenever the interface has an address in `pxe.subnet`.
+
+    `started`: they run, or `boot.trouble` tells why not.
+    """
+    started = trio.Event()
+
+    def report(trouble: str) -> None:
+        if trouble and trouble != boot.trouble:
+            log.warning("network boot is waiting: %s", trouble)
+        boot.trouble = trouble
+        if not started.is_set():
+            started.set()
+            task_status.started()
+
+    with interfaces.changes() as changed:
+        while True:
+            boot.address, index, missing = find_address(config.pxe)
+            async with trio.open_nursery() as nursery:
+                if boot.address is None:
+                    report(missing)
+                else:
+                    nursery.start_soon(serve_at, boot.address, config, boot, boot_policy, report)
+                while find_address(config.pxe) == (boot.address, index, missing):
+                    await changed()
+                nursery.cancel_scope.cancel(reason="the address changed")
+
+
+async def serve_at(
+    address: IPv4Interface,
+    config: Config,
+    boot: NetworkBoot,
+    boot_policy: HostBootPolicy,
+    report: Callable[[str], None],
+) -> None:
+    """Serve DHCP and TFTP on this address until cancelled. Tries again while a port is in use."""
+    while True:
+        try:
+            async with trio.open_nursery() as nursery:
+                await nursery.start(open_servers, address.ip, config, boot, boot_policy)
+                report("")
+        except* (ConfigError, OSError) as group:
+            report(str(leaves_of(group)[0]))
+        await trio.sleep(RETRY_SECONDS)
+
+
+async def open_servers(
+    address: IPv4Address,
+    config: Config,
+    boot: NetworkBoot,
+    boot_policy: HostBootPolicy,
+    *,
+    task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
+) -> None:
+    """Serve DHCP and TFTP until cancelled. Raises `ConfigError` if a port cannot be opened."""
+    server, (interface, subnet) = config.server, config.pxe.lan
+    base_url = url_at(server, address)
+    directions = Directions(
+        loader_for=lambda firmware, wanted: (
+            loader.name if (loader := boot.loaders.pick(firmware.architecture, wanted)) else None
+        ),
+        loader_url=lambda ours, name: f"{url_at(server, ours)}/boot/{name}",
+        script_url=lambda ours, mac: f"{url_at(server, ours)}/ipxe/{mac.text.replace(':', '-')}",
+    )
+    async with trio.open_nursery() as nursery:
+        _, sharing = await nursery.start(
+            partial(
+                dhcp_server.serve,
+                boot_policy,
+                interface=interface,
+                subnet=subnet,
+                directions=directions,
+                unknown=config.pxe.unknown,
+                neighbours=boot.neighbours,
+                recorder=boot.recorder,
+                replies=boot.dhcp_replies,
+                ports=Ports(),
+            )
+        )
+        try:
+            await nursery.start(
+                partial(
+                    tftp_server.serve,
+                    boot.files.at(base_url),
+                    str(address),
+                    port=TFTP_PORT,
+                    on_read=partial(report_read, boot, boot_policy.heard, base_url),
+                    on_packet=partial(record, boot),
+                )
+            )
+        except OSError as exc:
+            raise ConfigError(
+                f"cannot open UDP port {TFTP_PORT} on {address} for TFTP: {exc.strerror}. Run `provd doctor`"
+            ) from exc
+        log.info("network boot on %s, address %s, UDP port 67 %s", interface, address, sharing.value)
+        task_status.started()
+
+
+def url_at(server: ServerSection, address: IPv4Address) -> str:
+    """The daemon's base URL for machines on the LAN of `address`; `public_url` if it does not listen there.
+
+    Uses the address, because firmware may have no DNS server.
+    """
+    if ip_address(server.listen_host) in (address, IPv4Address(0), ip_address("::")):
+        return f"http://{address}:{server.listen_port}"
+    return server.public_url
+
+
+def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: str, read: Read) -> None:
+    """Count a finished TFTP transfer, and report it unless it was a size probe.
+
+    OVMF asks for the size first, then aborts.
+    """
+    boot.tftp_transfers[read.outcome] += 1
+    boot.tftp_bytes[read.outcome] += read.sent
+    mac = boot.mac_of(read.peer)
+    file = boot.files.find(read.name, base_url=base_url)
+    if mac is None or file is None or read.outcome is Outcome.PROBE:
+        return
+    if read.sent >= read.size:
+        message, hop = f"downloaded {read.name} by TFTP: {amount(read.sent, read.seconds)}", file.hop
+    else:
+        message = f"failed to download {read.name} by TFTP ({read.sent} of {read.size} bytes): {read.reason}"
+        hop = Hop.DISCOVER
+    heard(Contact(mac=mac, hop=hop, message=message, address=read.peer))
+
+
+def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], payload: bytes) -> None:
+    ours = str(boot.address.ip) if boot.address is not None else ""
+    mac = boot.mac_of(target[0] if source[0] == ours else source[0])
+    if mac is not None:
+        boot.recorder.record(mac, source=source, target=target, payload=payload)
+
+
+def report_download(fleet: Fleet, heard: Callable[[Contact], None], progress: Progress) -> None:
+    """Report a finished or interrupted download of an installer file."""
+    try:
+        mac = fleet.host(HostId(progress.host_id)).mac
+    except NotFound:
+        return
+    if not progress.complete:
+        percent = 100 * progress.sent // max(progress.total, 1)
+        message, hop = f"lost the connection at {percent}% of {progress.name}", Hop.KERNEL
+    elif progress.name == KERNEL:
+        message, hop = f"downloaded the installer kernel: {amount(progress.total)}", Hop.KERNEL
+    elif progress.name == LIVE:
+        message, hop = f"downloaded the live system: {amount(progress.total)}", Hop.LIVE_SYSTEM
+    elif progress.name in WHOLE:
+        seconds = (now() - progress.since).total_seconds()
+        message, hop = f"downloaded {progress.name}: {amount(progress.total, seconds)}", Hop.INITRD
+    else:
+        return
+    heard(Contact(mac=mac, hop=hop, message=message, address=progress.address))
+
+
+def amount(size: int, seconds: float | None = None) -> str:
+    """`275 KiB in 0.4 s`, `1.7 GiB in 18 s (96 MiB/s)`."""
+    text = wording.size(size)
+    if not seconds:
+        return text
+    rate = f" ({size / seconds / (1 << 20):.3g} MiB/s)" if size >= 1 << 20 else ""
+    return f"{text} in {seconds:.2g} s{rate}" if seconds < 10 else f"{text} in {seconds:.0f} s{rate}"

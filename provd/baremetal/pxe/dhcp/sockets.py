@@ -1,0 +1,203 @@
+"""Opens UDP port 67, which another DHCP server on this machine may use too.
+
+Measured with Linux 6.18: every socket on a port gets broadcasts, but only one gets unicasts: the one bound to
+the exact address, else to the interface, else the one bound last. Therefore:
+
+- Port free: one socket receives everything. SO_REUSEADDR is set after the bind, which must fail if the port
+  is in use. A DHCP server that starts later can share the port, and the kernel prefers it for unicasts.
+- Port shared by another server (dnsmasq with `bind-interfaces`): provd receives broadcasts only. That is
+  sufficient on a LAN without relays.
+- Port used exclusively by another server: a raw socket receives copies of the packets. Needs CAP_NET_RAW.
+"""
+
+import ctypes
+import socket as stdlib
+import struct
+from enum import Enum
+from errno import EACCES, EADDRINUSE, EPERM
+from ipaddress import IPv4Address
+from typing import Protocol
+
+import psutil
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.pxe import udp
+from provd.baremetal.pxe.udp import Datagram
+from provd.domain.errors import ConfigError
+
+SO_ATTACH_FILTER = 26
+IP_HEADER = 20
+"""Bytes, without options."""
+UDP_HEADER = struct.Struct("!HHHH")
+PSEUDO_HEADER = struct.Struct("!4s4sxBH")
+LONGEST_HEADERS = 60 + UDP_HEADER.size
+
+
+class Sharing(Enum):
+    """How provd uses port 67. The values follow "UDP port 67" in a log line."""
+
+    ALONE = "(exclusive)"
+    BROADCASTS = "(shared with another DHCP server, which alone receives relayed requests)"
+    RAW = "(raw socket, because another DHCP server uses the port exclusively)"
+
+
+class DhcpSocket(Protocol):
+    """A non-blocking socket for DHCP."""
+
+    def fileno(self) -> int: ...
+
+    def receive_nowait(self, limit: int) -> Datagram:
+        """The next datagram, truncated to `limit` bytes. Raises `BlockingIOError` if there is none."""
+
+    def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
+        """Send from the port. Raises OSError; `BlockingIOError` if the queue is full."""
+
+    def close(self) -> None: ...
+
+
+@frozen
+class UdpSocket:
+    sock: stdlib.socket
+
+    def fileno(self) -> int:
+        return self.sock.fileno()
+
+    def receive_nowait(self, limit: int) -> Datagram:
+        return udp.arrived(*self.sock.recvmsg(limit, udp.ANCILLARY_SPACE))
+
+    def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
+        self.sock.sendmsg([data], udp.leaving(source, ifindex), 0, peer)
+
+    def close(self) -> None:
+        self.sock.close()
+
+
+@frozen
+class RawSocket:
+    """Receives a copy of each UDP datagram for `port`, including the IP header (raw(7))."""
+
+    sock: stdlib.socket
+    port: int
+
+    def fileno(self) -> int:
+        return self.sock.fileno()
+
+    def receive_nowait(self, limit: int) -> Datagram:
+        while True:
+            packet = udp.arrived(*self.sock.recvmsg(limit + LONGEST_HEADERS, udp.ANCILLARY_SPACE))
+            start = (packet.data[0] & 15) * 4
+            if len(packet.data) < start + UDP_HEADER.size:
+                continue
+            source, _, length, _ = UDP_HEADER.unpack_from(packet.data, start)
+            if length >= UDP_HEADER.size:
+                whole = packet.data[start + UDP_HEADER.size : start + length]
+                cut = not packet.whole or len(whole) > limit
+                peer = packet.peer[0], source
+                return evolve(packet, data=whole[:limit], whole=not cut, peer=peer)
+
+    def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
+        target = IPv4Address(peer[0])
+        length = UDP_HEADER.size + len(data)
+        pseudo = PSEUDO_HEADER.pack(source.packed, target.packed, stdlib.IPPROTO_UDP, length)
+        header = UDP_HEADER.pack(self.port, peer[1], length, 0)
+        # 0 is sent as 0xFFFF, because it means "no checksum" (RFC 768).
+        checksum = udp.checksum(pseudo + header + data) or 0xFFFF
+        header = UDP_HEADER.pack(self.port, peer[1], length, checksum)
+        self.sock.sendmsg([header + data], udp.leaving(source, ifindex), 0, (peer[0], 0))
+
+    def close(self) -> None:
+        self.sock.close()
+
+
+async def open_dhcp(port: int) -> tuple[DhcpSocket, Sharing]:
+    """Open port 67, shared if necessary. The caller closes the socket. Raises `ConfigError`."""
+    try:
+        alone = await udp.open_udp("0.0.0.0", port, broadcast=True)
+    except OSError as exc:
+        if exc.errno != EADDRINUSE:
+            raise refused(port, exc) from exc
+    else:
+        alone.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_REUSEADDR, 1)
+        return UdpSocket(plain(alone)), Sharing.ALONE
+    try:
+        shared = await udp.open_udp("255.255.255.255", port, broadcast=True, share=True)
+    except OSError as exc:
+        if exc.errno != EADDRINUSE:
+            raise refused(port, exc) from exc
+    else:
+        return UdpSocket(plain(shared)), Sharing.BROADCASTS
+    return open_raw(port), Sharing.RAW
+
+
+async def open_boot_server(address: IPv4Address, port: int) -> DhcpSocket:
+    """Open port 4011 on our address, not shared. Raises `ConfigError`."""
+    try:
+        return UdpSocket(plain(await udp.open_udp(str(address), port)))
+    except OSError as exc:
+        raise refused(port, exc) from exc
+
+
+def plain(sock: trio.socket.SocketType) -> stdlib.socket:
+    """The same socket as a standard library socket, for calls without the Trio scheduler."""
+    with sock:
+        same = stdlib.fromfd(sock.fileno(), sock.family, sock.type, sock.proto)
+    same.setblocking(False)
+    return same
+
+
+def open_raw(port: int) -> RawSocket:
+    try:
+        sock = trio.socket.socket(stdlib.AF_INET, stdlib.SOCK_RAW, stdlib.IPPROTO_UDP)
+    except OSError as exc:
+        raise ConfigError(
+            f"UDP port {port} is used exclusively by {holder_of(port)}. Let it share the port (dnsmasq: "
+            "bind-interfaces), give provd CAP_NET_RAW, or run provd on another machine"
+        ) from exc
+    try:
+        attach_filter(sock, port)
+        udp.prepare(sock, broadcast=True)
+    except BaseException:
+        sock.close()
+        raise
+    return RawSocket(plain(sock), port)
+
+
+def attach_filter(sock: trio.socket.SocketType, port: int) -> None:
+    """Let the kernel drop packets for other ports, such as TFTP.
+
+    Classic BPF over the IP header (packet(7), struct sock_filter).
+    """
+    program = [
+        (0xB1, 0, 0, 0),  # X = 4 * (P[0] & 15), the length of the IP header
+        (0x48, 0, 0, 2),  # A = the 16 bits at P[X + 2], the destination port
+        (0x15, 0, 1, port),  # other ports: skip the next instruction
+        (0x06, 0, 0, 0xFFFF),  # accept the whole packet
+        (0x06, 0, 0, 0),  # drop the packet
+    ]
+    code = b"".join(struct.pack("HBBI", *instruction) for instruction in program)
+    # The kernel copies the program before setsockopt returns; the buffer has to live until then only.
+    buffer = ctypes.create_string_buffer(code, len(code))
+    pointer = struct.pack("HP", len(program), ctypes.addressof(buffer))
+    sock.setsockopt(stdlib.SOL_SOCKET, SO_ATTACH_FILTER, pointer)
+
+
+def refused(port: int, exc: OSError) -> ConfigError:
+    if exc.errno in (EACCES, EPERM):
+        return ConfigError(f"no permission to open UDP port {port}: provd needs root or CAP_NET_BIND_SERVICE")
+    if exc.errno == EADDRINUSE:
+        return ConfigError(
+            f"UDP port {port} is already in use by {holder_of(port)}. Stop it or run provd on another machine"
+        )
+    return ConfigError(f"UDP port {port} cannot be opened: {exc.strerror}")
+
+
+def holder_of(port: int) -> str:
+    """The program that uses a UDP port, if provd may see it. Root sees all."""
+    try:
+        for each in psutil.net_connections("udp4"):
+            if each.laddr and each.laddr.port == port and each.pid:
+                return f"{psutil.Process(each.pid).name()} (process {each.pid})"
+    except (psutil.Error, OSError):  # with ProcSubset=pid there is no /proc/net
+        pass
+    return "another program"

@@ -1,0 +1,97 @@
+"""Records unregistered machines, in batches.
+
+Any number of machines costs one transaction and one activity row per second. A killed process loses
+the batch that is not written yet.
+"""
+
+from collections import OrderedDict
+from collections.abc import Sequence
+
+import trio
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.identity import best_label
+from provd.domain.errors import StoreUnavailable
+from provd.domain.hosts import Mac, Sighting
+from provd.domain.text.untrusted_json import one_line
+from provd.store import hosts
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import now
+from provd.store.host_changes import MESSAGE_LIMIT, Change, Fleet
+from provd.store.retry import PAUSE_SECONDS
+from provd.system.rate_limit import RateLimit
+
+TOGETHER_SECONDS = 1.0
+"""How long a batch collects machines before it is written."""
+NAMED = 5
+"""New machines that one activity row lists by MAC."""
+
+
+class DiscoveredMachines:
+    def __init__(self, fleet: Fleet) -> None:
+        self._fleet = fleet
+        self._heard: OrderedDict[Mac, Sighting] = OrderedDict()
+        """Not written yet, ordered by last contact."""
+        self._lines = RateLimit(burst=60, seconds=60)
+        """Of the activity log. The list of machines is always up to date."""
+        self._change_signal = ChangeSignal()
+
+    def sighted(self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "") -> None:
+        """Add a contact from an unregistered machine to the batch."""
+        at, before = now(), self._heard.pop(mac, None)
+        self._heard[mac] = Sighting(
+            mac=mac,
+            address=address,
+            via=one_line(via, MESSAGE_LIMIT),
+            first_seen=before.first_seen if before else at,
+            last_seen=at,
+            times=before.times + 1 if before else 1,
+            firmware=firmware or (before.firmware if before else ""),
+            label=best_label(label, before.label if before else ""),
+        )
+        if len(self._heard) > hosts.SIGHTINGS_KEPT:
+            self._heard.popitem(last=False)
+        self._change_signal.notify()
+
+    async def write(self) -> bool:
+        """Write the batch. False: the database is unavailable, and the batch is kept."""
+        heard, self._heard = self._heard, OrderedDict()
+
+        silent = self._lines.exhausted()
+
+        def record(change: Change) -> bool:
+            new = hosts.note_sightings(change.db, heard.values())
+            if new and not silent:
+                change.note(NewActivity(event=Event.MACHINE_SIGHTED, message=describe(new)))
+            return bool(new)
+
+        written = False
+        try:
+            if heard:
+                new = await self._fleet.change(record)
+                if new:
+                    self._lines.allows()
+            written = True
+        except StoreUnavailable:
+            pass
+        finally:
+            if not written:
+                self._heard = OrderedDict({**heard, **self._heard})
+        return written
+
+    async def serve(self) -> None:
+        """Write until cancelled."""
+        available = True
+        while True:
+            changed = self._change_signal.next()
+            if not self._heard:
+                await changed.wait()
+            await trio.sleep(TOGETHER_SECONDS if available else PAUSE_SECONDS)
+            available = await self.write()
+
+
+def describe(new: Sequence[Sighting]) -> str:
+    if len(new) == 1:
+        return f"unknown machine {new[0].mac} at {new[0].address}: {new[0].via}"
+    named = ", ".join(str(one.mac) for one in new[:NAMED])
+    return f"{len(new)} unknown machines: {named}{' and others' if len(new) > NAMED else ''}"

@@ -1,0 +1,57 @@
+"""Finds shim and GRUB for Secure Boot: on the default image's ISO, otherwise on a cluster member."""
+
+import logging
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+
+import trio
+from attrs import frozen
+
+from provd.baremetal.images.signed_loaders import SOURCES
+from provd.baremetal.pxe.boot_servers import NetworkBoot
+from provd.domain.errors import ClusterFailed
+from provd.store import images
+from provd.store.host_changes import Fleet
+
+log = logging.getLogger("provd.netboot")
+
+RETRY_SECONDS = 3600.0
+COPY_SECONDS = 60.0
+
+ReadFile = Callable[[str], Awaitable[bytes]]
+"""Reads a file of any cluster member. Raises `ClusterFailed`."""
+
+
+@frozen(kw_only=True)
+class ShimFinder:
+    fleet: Fleet
+    boot: NetworkBoot
+    images_dir: Path
+    read_file: ReadFile
+
+    async def serve(self) -> None:
+        """Serve shim and GRUB of the default image until cancelled."""
+        used, retry_at = "", 0.0
+        while True:
+            changed = self.fleet.change_signal.next()
+            image = self.fleet.store.read(images.default)
+            if image is not None and image.name != used:
+                used, retry_at = image.name, 0.0
+                self.boot.use_signed_loaders(self.images_dir / used)
+            if used and not self.boot.has_shim and trio.current_time() >= retry_at:
+                retry_at = trio.current_time() + RETRY_SECONDS
+                await self._copy_from_member(self.images_dir / used)
+                self.boot.use_signed_loaders(self.images_dir / used)
+            await changed.wait()
+
+    async def _copy_from_member(self, image: Path) -> None:
+        """Copy both into the directory of an image."""
+        try:
+            with trio.fail_after(COPY_SECONDS):
+                found = {name: await self.read_file(path[1:]) for name, (_, path) in SOURCES.items()}
+            for name, content in found.items():
+                (image / name).write_bytes(content)
+        except (ClusterFailed, OSError, trio.TooSlowError) as exc:
+            log.info("no shim and GRUB for Secure Boot from a cluster node: %s", str(exc) or "too slow")
+        else:
+            log.info("copied shim and GRUB for Secure Boot from a cluster node")

@@ -1,0 +1,174 @@
+"""Starts the machine of a rebuild, so that it boots from the network, and helps it once if it hangs.
+
+Only a contact of the machine counts as success: some BMCs accept commands and ignore them. Until it comes,
+provd tries one power driver after the other.
+"""
+
+from contextlib import suppress
+
+import trio
+from attrs import frozen
+
+from provd.baremetal.power.control import BY_HAND, PowerControl
+from provd.baremetal.pxe.boot_progress import BootTrail
+from provd.domain.activity import Event, Level
+from provd.domain.baremetal.power import (
+    BootDeviceLocked,
+    NotSupported,
+    PowerAction,
+    PowerDriver,
+    PowerFailed,
+    PowerState,
+)
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Host, HostId
+from provd.domain.text.wording import duration
+from provd.store import activity, operations
+from provd.store.database import Db
+
+CONTACT_SECONDS = 5 * 60.0
+"""The firmware of a server can take minutes until it boots."""
+HANG_SECONDS = 3 * 60.0
+"""How long to wait after a missing step: firmware and iPXE first try again by themselves."""
+UNLOCK_SECONDS = (0.0, 3.0, 7.0)
+"""The pauses before the attempts to set the boot device of a machine that was just switched off."""
+
+
+@frozen(eq=False)
+class NetworkStart:
+    power: PowerControl
+    trail: BootTrail
+
+    async def run(self, host_id: HostId) -> None:
+        """Returns at the machine's first contact, or when no driver is left."""
+        starting = self.power.fleet.starting
+        starting.add(host_id)
+        try:
+            await self._start(host_id)
+        finally:
+            starting.discard(host_id)
+
+    async def _start(self, host_id: HostId) -> None:
+        began, host = trio.current_time(), self.power.fleet.host(host_id)
+        if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
+            with trio.move_on_after(CONTACT_SECONDS):
+                await self.trail.wait_contact(host.mac, began)
+                return
+        drivers = self.power.drivers(host)
+        if not drivers:
+            await self.power.note(host, f"Action needed: {BY_HAND}")
+        for driver in drivers:
+            is_last = driver is drivers[-1]
+            try:
+                state = await self.power.state(host, driver)
+                is_locked = await self._prepare_network_boot(host, driver)
+                if self.trail.has_contacted(host.mac, began):
+                    return  # somebody was faster: a reset now could hit the installer
+                action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
+                await self._send(host, driver, action, is_locked=is_locked)
+            except PowerFailed as exc:
+                advice = f". Action needed: {BY_HAND}" if is_last else ""
+                await self.power.note(host, f"{exc}{advice}", Level.WARNING)
+                continue
+            advice = f". If it does not boot from the network, {BY_HAND}" if is_last else ""
+            await self.power.note(host, f"{action.label} sent through {driver.name}{advice}")
+            with trio.move_on_after(CONTACT_SECONDS):
+                async with trio.open_nursery() as nursery:
+                    nursery.start_soon(self._warn_unless_confirmed, host, driver, action)
+                    await self.trail.wait_contact(host.mac, began)
+                    nursery.cancel_scope.cancel()
+                return
+            silence = (
+                f"the machine sent nothing within {duration(CONTACT_SECONDS)} after {driver.name} started it"
+            )
+            await self.power.note(host, silence, Level.WARNING)
+        await self._reset_once(host)
+
+    async def _warn_unless_confirmed(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """The machine keeps its time to boot, because the state that a driver reports can be wrong."""
+        try:
+            await self.power.confirm(host, driver, action)
+        except PowerFailed as exc:
+            await self.power.note(host, str(exc), Level.WARNING)
+
+    async def _prepare_network_boot(self, host: Host, driver: PowerDriver) -> bool:
+        """Returns whether the boot device is locked.
+
+        Other failures are only logged: the firmware may try the network first anyway.
+        """
+        try:
+            await self.power.perform(host, driver, PowerAction.NETWORK_BOOT)
+        except NotSupported:
+            pass
+        except BootDeviceLocked:
+            return True
+        except PowerFailed as exc:
+            await self.power.note(host, f"{PowerAction.NETWORK_BOOT.label}: {exc}", Level.WARNING)
+        return False
+
+    async def _send(self, host: Host, driver: PowerDriver, action: PowerAction, *, is_locked: bool) -> None:
+        """Start the machine. A locked boot device is set while the machine is off."""
+        if not is_locked:
+            await self.power.send(host, driver, action)
+            return
+        if action is PowerAction.RESET:
+            await self.power.perform(host, driver, PowerAction.OFF)
+        for pause in UNLOCK_SECONDS:
+            await trio.sleep(pause)
+            if not await self._prepare_network_boot(host, driver):
+                break
+        else:
+            await self.power.note(host, f"{driver.name} keeps refusing the network boot", Level.WARNING)
+        await self.power.send(host, driver, PowerAction.ON)
+
+    # --- machines that hang ---
+
+    async def watch(self) -> None:
+        """Reset machines that stop during their network boot, until cancelled."""
+        async with trio.open_nursery() as nursery:
+            async for host in self.trail.stopped:
+                nursery.start_soon(self.recover, host)
+
+    async def recover(self, host: Host) -> None:
+        """Reset it, unless it goes on by itself."""
+        since = trio.current_time()
+        with trio.move_on_after(HANG_SECONDS):
+            await self.trail.wait_contact(host.mac, since)
+            return
+        await self._reset_once(host)
+
+    async def _reset_once(self, host: Host) -> None:
+        """At most once in an operation, and never after the installer has its answer file."""
+        fleet = self.power.fleet
+        if not self.power.drivers(host) or self._was_logged(host, Event.HOST_RESET_AFTER_HANG):
+            return
+        # The installer gets no answer file meanwhile, so a reset cannot hit a disk that is being written.
+        fleet.resetting.add(host.id)
+        try:
+            with suppress(NotFound):  # it was removed meanwhile
+                if fleet.offers_installer(fleet.host(host.id)):
+                    await self._reset(host)
+        finally:
+            fleet.resetting.discard(host.id)
+
+    def _was_logged(self, host: Host, *events: Event) -> bool:
+        """Whether the running operation has logged one of these events."""
+
+        def read(db: Db) -> bool:
+            operation = operations.active_on(db, host.id)
+            return operation is not None and activity.has_in(db, operation.id, events)
+
+        return self.power.fleet.store.read(read)
+
+    async def _reset(self, host: Host) -> None:
+        for driver in self.power.drivers(host):
+            try:
+                if await self.power.state(host, driver) is PowerState.OFF:
+                    continue
+                is_locked = await self._prepare_network_boot(host, driver)
+                await self._send(host, driver, PowerAction.RESET, is_locked=is_locked)
+            except PowerFailed:
+                continue  # it was tried before, and the log says why it failed
+            message = f"the machine stopped while booting, and was reset once through {driver.name}"
+            await self.power.note(host, message, Level.WARNING, Event.HOST_RESET_AFTER_HANG)
+            return

@@ -1,0 +1,66 @@
+"""What a restored database needs that is not in a backup."""
+
+import os
+from collections.abc import Iterator
+from pathlib import Path
+
+from provd.admin.doctor.sealed_values import SealedValues
+from provd.admin.settings.layers import load_settings, open_server_types
+from provd.baremetal.images.files import IMPORT_AGAIN, ImageFiles
+from provd.cli.offline import check_config, open_state
+from provd.config.provisioning import Config
+from provd.domain.checks import Result
+from provd.domain.errors import ConfigError
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
+from provd.store import hosts, images
+from provd.store.database import Store
+from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal, load_master_key
+
+
+def find_missing(file: Path | None) -> list[str]:
+    """Each thing that is missing, with what to do. `file` is the configuration."""
+    config = load_settings(file, os.environ)
+    with open_state(config) as store:
+        missing = list(_images(config, store))
+        for find in (_server_types, _sealing_key):
+            try:
+                missing += find(config, store)
+            except ConfigError as exc:
+                missing.append(str(exc))
+    try:
+        check_config(file)
+    except ConfigError as exc:
+        missing.append(str(exc))
+    return list(dict.fromkeys(missing))
+
+
+def _images(config: Config, store: Store) -> Iterator[str]:
+    files = ImageFiles(config.paths.images_dir)
+    for image in store.read(images.everything):
+        if files.problem(image):
+            yield f"the files of the image {image.name} (SHA-256 {image.sha256}). {IMPORT_AGAIN}"
+
+
+def _server_types(config: Config, store: Store) -> Iterator[str]:
+    used = {host.server_type for host in store.read(hosts.everyone)}
+    if unknown := sorted(used - open_server_types(config).current.keys()):
+        yield f"the server types {', '.join(unknown)}. Restore {config.paths.server_types}."
+
+
+def _sealing_key(config: Config, store: Store) -> Iterator[str]:
+    credentials, path = credentials_dir(os.environ), config.paths.state_dir / STATE_FILE_NAME
+    if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
+        yield (
+            f"the database key {path}. Copy it there before you start provd, unless it is a systemd "
+            "credential. Without it, provd cannot read the root password for new hosts, notification "
+            "targets, power passwords, saved settings, the keys of running rebuilds, "
+            "or its access to a cluster that it created."
+        )
+        return
+    seal = Seal(load_master_key(config.paths.state_dir, credentials))
+    check = store.read(SealedValues(seal).check)
+    if check.result is not Result.OK:
+        yield f"the database key of the backup. {check.message} {check.advice}"
+    cluster = read_cluster_credentials(config.credentials, credentials)
+    ClusterAccess(config, open_server_types(config), cluster, store, seal).check()

@@ -1,0 +1,252 @@
+"""`provd recovery`: copies of provd, the recovery key, and the takeover from a copy."""
+
+import sys
+import time
+from contextlib import redirect_stdout, suppress
+from pathlib import Path
+from typing import IO
+
+import click
+
+from provd.admin.self_backup.key import parse_recovery_key
+from provd.cli.client import Client, Json
+from provd.cli.cluster.root_login import ask_login, login_options, with_login
+from provd.cli.errors import Blocked, Failed, Unanswered, Unreachable, WrongUse
+from provd.cli.output import (
+    age,
+    confirm,
+    minute,
+    output_option,
+    print_checks,
+    print_json,
+    print_table,
+    yes_option,
+)
+from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
+from provd.domain.errors import Invalid
+from provd.domain.text.secrets import Secret
+from provd.system import clock
+from provd.system.installation import log_command
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most
+
+PATH = "/api/recovery"
+PIECE = 1 << 20
+START_SECONDS = 120.0
+COPY_SECONDS = 900.0
+
+
+@click.group()
+def recovery() -> None:
+    """See what would happen if a node died. Keep encrypted copies of provd, and get it back from one."""
+
+
+@recovery.command()
+@output_option
+@click.pass_obj
+def status(client: Client, output: str) -> None:
+    """Show where the copies are. The exit code is 3 if there is a warning."""
+    show(client.get(PATH), output)
+
+
+@recovery.command()
+@click.argument("key_file", type=FILE, default=lambda: default_file("provd-recovery-key.txt"))
+@click.option("--new-key", is_flag=True, help="Replace the key, and the copies that were made with it.")
+@click.pass_obj
+def on(client: Client, key_file: Path, new_key: bool) -> None:
+    """Save a recovery key to KEY_FILE, and turn copies on. provd cannot show the key again.
+
+    KEY_FILE can be - for stdout, which is the default in Docker. Otherwise it is provd-recovery-key.txt.
+    """
+    if client.get(PATH)["on"] and not new_key:
+        raise Failed("Copies are on already. If you have lost the key, use --new-key")
+    if key_file != STDOUT and key_file.exists():
+        raise Failed(f"{key_file} exists. Name another file for the key")
+    key = client.post(f"{PATH}/key")
+    command = ["recovery", "on", *["--new-key"] * new_key]
+    with writing(key_file, command, is_text=True, replaces=False) as file:
+        file.write(key["file"].encode())
+    click.echo(f"Wrote the recovery key to {described(key_file)}. Keep it outside the cluster", err=True)
+    with redirect_stdout(sys.stderr if key_file == STDOUT else sys.stdout):
+        show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}))
+
+
+@recovery.command()
+@yes_option
+@click.pass_obj
+def off(client: Client, yes: bool) -> None:
+    """Decline copies and their warning, and remove them from the nodes."""
+    confirm("Without copies, provd and the saved settings of all nodes die with its machine. Continue?", yes)
+    warn(client.request("DELETE", PATH)["left"])
+    click.echo("Copies are off", err=True)
+
+
+@recovery.command()
+@click.pass_obj
+def copy(client: Client) -> None:
+    """Make a copy now."""
+    show(client.post(f"{PATH}/copies"))
+
+
+@recovery.command()
+@yes_option
+@click.pass_obj
+def keep(client: Client, yes: bool) -> None:
+    """Go on with an older state, and give up the newer copies."""
+    if client.get(PATH)["outdated"]:
+        confirm(
+            "The hosts, settings and saved settings that only the newer copies have are lost. Continue?", yes
+        )
+    show(client.post(f"{PATH}/keep"))
+
+
+@recovery.command()
+@click.argument("path")
+@click.pass_obj
+def directory(client: Client, path: str) -> None:
+    """Also write copies to PATH on provd's machine, such as the mount of a NAS. "" ends that."""
+    show(client.request("PUT", f"{PATH}/directory", {"directory": path}))
+
+
+@recovery.command()
+@click.argument("file", type=FILE)
+@click.pass_obj
+def download(client: Client, file: Path) -> None:
+    """Save a new copy to FILE, or with - to stdout."""
+    with (
+        writing(file, ["recovery", "download"], mode=0o666) as target,  # It is encrypted.
+        client.stream(f"{PATH}/file", COPY_SECONDS) as got,
+    ):
+        target.writelines(got.iter_bytes())
+    click.echo(f"Saved a copy to {described(file)}. Keep it on another machine than provd", err=True)
+
+
+@recovery.command()
+@click.argument("address", required=False)
+@click.option("--key-file", type=click.File("rb"), help="The recovery key; - for stdin. Default: ask.")
+@click.option("--file", type=click.File("rb"), help="Use this copy instead of those on the nodes.")
+@click.option("--replace", is_flag=True, help="Also if this provd has hosts or a history of its own.")
+@login_options
+@click.pass_obj
+def restore(
+    client: Client,
+    address: str | None,
+    key_file: IO[bytes] | None,
+    file: IO[bytes] | None,
+    replace: bool,
+    fingerprint: str | None,
+    password: str | None,
+    second_factor: str | None,
+) -> None:
+    """Take over from the newest copy, and lock the former provd out.
+
+    ADDRESS is any node. Leave it out if provd is connected already, or if no node is left.
+    """
+    login = ask_login(client, address, fingerprint, password, second_factor) if address else {}
+    request = {"recovery_key": read_key(key_file), "uploaded": file is not None, "replace": replace}
+    offset = 0
+    while file is not None and ((piece := file.read(PIECE)) or not offset):
+        if not piece:
+            raise WrongUse(f"{file.name} is empty")
+        offset = client.append(f"{PATH}/upload", offset, piece)["offset"]
+    take_over(client, request, login)
+
+
+@recovery.command()
+@click.option("--remove", is_flag=True, help="Remove their users, tokens and SSH keys.")
+@click.option("--with-copies", is_flag=True, help="With --remove: also delete their copies on the nodes.")
+@yes_option
+@click.pass_obj
+def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
+    """Look for what another provd has left in the cluster."""
+    found = client.post(f"{PATH}/others")
+    if not print_others(found):
+        click.echo("Found nothing of another provd", err=True)
+    elif remove:
+        lost = " Its copies are deleted for good." if with_copies else ""
+        confirm(f"That provd loses its access.{lost} Continue?", yes)
+        left = client.request("DELETE", f"{PATH}/others", with_copies=str(with_copies).lower())["left"]
+        warn(left)
+        click.echo("Removed", err=True)
+
+
+def read_key(file: IO[bytes] | None) -> str:
+    if file is None:
+        if not sys.stdin.isatty():
+            raise WrongUse("Pass the recovery key with --key-file")
+        while True:
+            typed = str(click.prompt("Recovery key", hide_input=True, err=True))
+            try:
+                parse_recovery_key(Secret(typed))
+            except Invalid:
+                click.echo("That is not a recovery key, or it has a typo", err=True)
+            else:
+                return typed
+    try:
+        return decode_text(read_at_most(file, LARGEST_CREDENTIAL))
+    except ValueError as exc:
+        raise WrongUse(f"{file.name} is not the file of a recovery key") from exc
+
+
+def take_over(client: Client, request: Json, login: Json) -> None:
+    """Returns when provd runs with the state of the copy."""
+
+    def send() -> Json:
+        return dict(client.post(f"{PATH}/restore", {**request, "login": login or None}))
+
+    try:
+        done = with_login(login, send)
+    except Unanswered as exc:
+        if exc.field != "replace" or not sys.stdin.isatty():
+            raise
+        click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
+        request = {**request, "replace": True}
+        done = with_login(login, send)
+    deadline = time.monotonic() + START_SECONDS
+    while (now := _status(client)) is None or now["recovered_at"] != done["recovered_at"]:
+        if time.monotonic() > deadline:
+            raise Failed(f"The copy is ready, but provd has not started with it. See `{log_command()}`")
+        clock.sleep(0.2)
+    click.echo(f"Recovered provd from the copy of {minute(done['taken_at'])} ({done['source']})", err=True)
+    for note in done["notes"]:
+        click.echo(f"- {note}", err=True)
+    if now["handover_owed"]:
+        click.echo("provd locks the former one out next. `provd recovery status` shows when it has", err=True)
+
+
+def _status(client: Client) -> Json | None:
+    with suppress(Unreachable):
+        return dict(client.get(PATH))
+    return None
+
+
+def print_others(found: Json) -> bool:
+    """Returns whether there are any."""
+    if found["other_copies"]:
+        click.echo(f"A former provd has left copies on {', '.join(found['other_copies'])}", err=True)
+    if found["other_access"]:
+        click.echo(f"Another provd has {', '.join(found['other_access'])}", err=True)
+    return bool(found["other_copies"] or found["other_access"])
+
+
+def show(found: Json, output: str = "table") -> None:
+    if output == "json":
+        print_json(found)
+    else:
+        rows = [
+            (one["name"], age(one["taken_at"]), "yes" if one["is_elsewhere"] else "no", one["problem"])
+            for one in found["places"]
+        ]
+        none = "There is no copy yet" if found["on"] else "Copies are off"
+        print_table(("place", "copy", "on another machine", "problem"), rows, none=none)
+        if found["on"] and (needed := found.get("needed_offline")):
+            title = "For a recovery without the internet (`provd manual recovery`), keep ready:"
+            click.echo("\n- ".join([title, *needed]), err=True)
+        print_others(found)
+        print_checks([found["check"]] if found["check"] else [])
+    if found["check"]:
+        raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def warn(sentences: list[str]) -> None:
+    for sentence in sentences:
+        click.secho(f"Warning: {sentence}", fg="yellow", err=True)

@@ -1,0 +1,272 @@
+"""`provd image`: the images and tools. Files are uploaded, so that provd needs no access to them."""
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from provd.baremetal.images.import_progress import Progress
+from provd.cli.client import Client, Json
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, WrongUse
+from provd.cli.output import confirm, minute, output_option, print_json, print_table, yes_option
+from provd.domain.baremetal.processors import Processor
+from provd.domain.provisioning.products import Product
+from provd.domain.text.wording import duration, size
+from provd.system import clock
+
+if TYPE_CHECKING:
+    from rich.table import Table
+
+POLL_SECONDS = 0.2
+
+
+@click.group()
+def image() -> None:
+    """Download, import and manage installer images, and tools that hosts can boot once."""
+
+
+@image.command("list")
+@output_option
+@click.pass_obj
+def list_images(client: Client, output: str) -> None:
+    """List images, tools and problems with them."""
+    found = client.get("/api/images")
+    if output == "json":
+        print_json(found)
+        return
+    rows = [
+        (
+            one["name"],
+            one["release"],
+            size(one["size"]),
+            minute(one["imported_at"]),
+            "yes" if one.get("proven_by") else "wrong result" if one.get("refuted_by") else "not yet",
+            "default" if one["is_default"] else "",
+        )
+        for one in found["images"]
+    ]
+    print_table(
+        ("name", "release", "size", "imported", "installed here", ""),
+        rows,
+        none="No images yet. Download one: provd image download",
+    )
+    if found["tools"]:
+        click.echo()
+        tools = [
+            (one["name"], one["kind"], size(one["size"]), minute(one["added_at"])) for one in found["tools"]
+        ]
+        print_table(("tool", "kind", "size", "imported"), tools, none="")
+    for problem in found["problems"]:
+        click.echo(problem, err=True)
+
+
+@image.command()
+@click.argument("what", metavar="[RELEASE | URL]", required=False)
+@click.option("--product", type=click.Choice([product.value for product in Product]), help="Default: pve.")
+@click.option(
+    "--processor",
+    type=click.Choice([one.value for one in Processor]),
+    help="Default: the cluster's, or amd64.",
+)
+@click.option("--sha256", metavar="HEX", help="The checksum of the file at a URL.")
+@click.option("--name", metavar="NAME", help="Default: the name of the release, like proxmox-ve_9.2-1.")
+@click.option("--default", "make_default", is_flag=True, help="Make it the default for its product.")
+@click.option("--list", "only_list", is_flag=True, help="Only list what the mirror offers.")
+@click.pass_obj
+def download(
+    client: Client,
+    what: str | None,
+    product: str | None,
+    processor: str | None,
+    sha256: str | None,
+    name: str | None,
+    make_default: bool,
+    only_list: bool,
+) -> None:
+    """Download an ISO from Proxmox, verify its checksum and import it.
+
+    Without a RELEASE like 9.2, provd takes the one that matches the cluster, or else the newest. A URL needs
+    --sha256. The download continues in provd if you end this command.
+    """
+    if only_list:
+        rows = [
+            (
+                one["product"],
+                one["release"],
+                "imported" if one["image"] else "",
+                one["recommended"] or "",
+                one["processor"],
+            )
+            for one in client.get("/api/images/mirror/isos")["isos"]
+            if product in (None, one["product"]) and processor in (None, one["processor"])
+        ]
+        print_table(
+            ("product", "release", "", "recommended", "processor"), rows, none="The mirror has no such ISO"
+        )
+        return
+    wanted = {
+        "product": product,
+        "processor": processor,
+        "sha256": sha256,
+        "name": name,
+        "default": make_default,
+    }
+    wanted["url" if "/" in (what or "") else "release"] = what
+    if "url" in wanted and not sha256:
+        raise WrongUse("A URL needs --sha256, because provd verifies every file that it downloads")
+    job = client.post("/api/images/downloads", wanted)
+    click.echo(f"Downloading {job['subject']}", err=True)
+    job = finish_job(client, job["id"], "Downloading")
+    is_default = job["image"] and client.get(f"/api/images/{job['image']}")["is_default"]
+    role = " as the default" if is_default else ""
+    click.echo(f"{job['tool'] or job['image']} matches its SHA-256 and is imported{role}")
+
+
+@image.command("import")
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option("--sha256", metavar="HEX", help="Expected checksum; other files are rejected.")
+@click.option("--name", metavar="NAME", help="Default: the name of the release, like proxmox-ve_9.2-1.")
+@click.option("--default", "make_default", is_flag=True, help="Make it the default for its product.")
+@click.pass_obj
+def import_image(
+    client: Client, file: Path, sha256: str | None, name: str | None, make_default: bool
+) -> None:
+    """Import the ISO of a Proxmox product, or a kernel, initrd or EFI program that hosts can boot once.
+
+    ISOs can be imported before the first start of provd. An interrupted import continues if you repeat it
+    within a day.
+    """
+    if client.is_offline:
+        from provd.cli import offline
+
+        with shown("Importing") as progress:
+            imported = offline.import_image(client.config_file, file, sha256, name, make_default, progress)
+    else:
+        upload = send(client, file, sha256, name)
+        job = finish_job(client, upload["job_id"], "Importing")
+        if tool := job["tool"]:
+            click.echo(f"Imported {tool}. To boot it: provd host boot-once HOST {tool}")
+            return
+        imported = client.get(f"/api/images/{job['image']}")
+        if make_default:
+            imported = client.post(f"/api/images/{imported['name']}/default")
+    click.echo(f"Imported {imported['name']}{' as the default' if imported['is_default'] else ''}")
+    if not sha256:
+        click.echo(
+            f"SHA-256 {imported['sha256']}. Compare it with the one on the Proxmox download page", err=True
+        )
+
+
+def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Json:
+    """Upload `file`, or the rest of it after an interruption."""
+    length = file.stat().st_size
+    wanted = {"name": file.name, "size": length, "sha256": sha256, "image_name": name}
+    uploads = client.get("/api/images/uploads")["uploads"]
+    upload = next((one for one in uploads if not one["complete"] and wanted.items() <= one.items()), None)
+    upload = upload or client.post("/api/images/uploads", wanted)
+    with file.open("rb") as source, shown("Uploading") as progress:
+        while not upload["complete"]:
+            source.seek(upload["offset"])
+            chunk = source.read(upload["largest_chunk"])
+            if not chunk:
+                raise Failed(f"{file} became shorter during the upload")
+            upload = client.append(f"/api/images/uploads/{upload['id']}", upload["offset"], chunk)
+            progress.at(upload["offset"], length)
+    return upload
+
+
+def finish_job(client: Client, job_id: int, title: str) -> Json:
+    """Wait for the end of a download, import or check. Raises `Failed`."""
+    with shown(title) as progress:
+        job: Json
+        while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":
+            progress.at(job["done"], job["total"])
+            clock.sleep(POLL_SECONDS)
+    if job["state"] != "done":
+        raise Failed(job["detail"] or job["state"])
+    return job
+
+
+@image.command()
+@click.argument("name")
+@click.pass_obj
+def verify(client: Client, name: str) -> None:
+    """Verify the checksum of an image."""
+    finish_job(client, client.post(f"/api/images/{name}/verify")["id"], "Verifying")
+    click.echo(f"{name} is valid")
+
+
+@image.command()
+@click.argument("name")
+@yes_option
+@click.pass_obj
+def remove(client: Client, name: str, yes: bool) -> None:
+    """Remove an image."""
+    confirm(f"Remove the image {name}?", yes)
+    client.request("DELETE", f"/api/images/{name}")
+    click.echo(f"Removed {name}", err=True)
+
+
+@image.command("remove-tool")
+@click.argument("name")
+@yes_option
+@click.pass_obj
+def remove_tool(client: Client, name: str, yes: bool) -> None:
+    """Remove a tool."""
+    confirm(f"Remove the tool {name}?", yes)
+    client.request("DELETE", f"/api/images/tools/{name}")
+    click.echo(f"Removed {name}", err=True)
+
+
+@image.command()
+@click.argument("name")
+@click.pass_obj
+def default(client: Client, name: str) -> None:
+    """Make an image the default for its product."""
+    client.post(f"/api/images/{name}/default")
+    click.echo(f"{name} is now the default image", err=True)
+
+
+# --- progress -------------------------------------------------------------------------------------
+
+
+@contextmanager
+def shown(title: str) -> Iterator[Progress]:
+    """A progress bar, on a terminal."""
+    progress = Progress()
+    try:
+        if not sys.stderr.isatty():
+            yield progress
+            return
+        from rich.console import Console
+        from rich.live import Live
+
+        with Live(Bar(title, progress), console=Console(stderr=True), transient=True):
+            yield progress
+    except KeyboardInterrupt:
+        click.echo("Interrupted. To continue, run the same command within a day", err=True)
+        raise click.exceptions.Exit(EXIT_INTERRUPTED) from None
+
+
+class Bar:
+    """Rich draws it again several times a second."""
+
+    def __init__(self, title: str, progress: Progress) -> None:
+        self.title = title
+        self.progress = progress
+
+    def __rich__(self) -> "Table":
+        from rich.progress_bar import ProgressBar
+        from rich.table import Table
+
+        now = self.progress
+        grid = Table.grid(padding=(0, 1))
+        left = f"{duration(now.seconds_left)} left" if now.seconds_left is not None else ""
+        bar = ProgressBar(total=now.total or None, completed=now.done, width=40)
+        grid.add_row(
+            self.title, bar, f"{size(now.done)} of {size(now.total)}", f"{size(int(now.rate))}/s", left
+        )
+        return grid

@@ -1,0 +1,105 @@
+"""`provd cluster connect`, `disconnect` and `import`."""
+
+import sys
+
+import click
+
+from provd.cli.admin.self_backup import print_others, read_key, take_over
+from provd.cli.client import Client, Json
+from provd.cli.cluster.root_login import PATH, ask_login, login_options, with_login
+from provd.cli.errors import Blocked, Unanswered
+from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
+
+
+@click.command()
+@click.argument("address", default="")
+@login_options
+@click.option("--create-cluster", metavar="NAME", help="Make a single node a cluster of one with this name.")
+@output_option
+@click.pass_obj
+def connect(
+    client: Client,
+    address: str,
+    fingerprint: str | None,
+    password: str | None,
+    second_factor: str | None,
+    create_cluster: str | None,
+    output: str,
+) -> None:
+    """Connect your cluster, and import its nodes.
+
+    ADDRESS is any node. The default is proxmox.existing_node. provd logs in as root@pam once, creates its own
+    API token and SSH key, and does not keep the password.
+    """
+    login = ask_login(client, address, fingerprint, password, second_factor)
+    try:
+        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
+    except Unanswered as exc:
+        if not sys.stdin.isatty():
+            raise
+        if exc.field == "recovery_key":
+            click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
+            take_over(client, {"recovery_key": read_key(None)}, login)
+            return
+        click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
+        name = click.prompt("Name of the cluster", "homelab", err=True)
+        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
+    click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
+    print_members(imported, output)
+    if not print_others(imported):
+        return
+    if imported["other_copies"] and sys.stdin.isatty() and click.confirm("Recover it?", True, err=True):
+        take_over(client, {"recovery_key": read_key(None)}, {})
+        return
+    click.echo(
+        "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "
+        "saved settings are lost, and `provd recovery others --remove` removes its access",
+        err=True,
+    )
+
+
+@click.command()
+@click.option("--force", is_flag=True, help="Also if provd cannot remove its token and key.")
+@yes_option
+@click.pass_obj
+def disconnect(client: Client, force: bool, yes: bool) -> None:
+    """Remove provd's access from the cluster, and forget it.
+
+    That removes its API token and SSH key. The nodes keep running.
+    """
+    click.echo(
+        "That ends a rollout, the update schedule and the saving of settings. Accounts lose their roles, "
+        "unless provisioning.yaml names the cluster.",
+        err=True,
+    )
+    confirm("Remove provd's access from the cluster?", yes)
+    left = client.request("DELETE", PATH, force=str(force).lower())["left"]
+    click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)
+    for sentence in left:
+        click.secho(f"Warning: {sentence}", fg="yellow", err=True)
+
+
+@click.command("import")
+@click.option("--type", "server_type", metavar="KEY", help="The server type of the new hosts.")
+@output_option
+@click.pass_obj
+def import_members(client: Client, server_type: str | None, output: str) -> None:
+    """Register the nodes that are not hosts yet.
+
+    Nothing is changed on them. The exit code is 3 if one could not be imported.
+    """
+    imported = client.post("/api/cluster/import", {"server_type": server_type})
+    print_members(imported, output)
+    if any(one["host_id"] is None for one in imported["members"]):
+        raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def print_members(imported: Json, output: str) -> None:
+    if output == "json":
+        print_json(imported)
+        return
+    rows = [
+        (one["name"], one["host_id"] or f"not imported: {one['problem'] or 'an operation is changing it'}")
+        for one in imported["members"]
+    ]
+    print_table(("node", "host"), rows, none=f"No node was imported yet: {imported['problem']}")

@@ -1,0 +1,164 @@
+"""`provd cluster status`: the cluster as provd last saw it."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Blocked
+from provd.cli.monitoring.status import described, explain_unread, pending_words
+from provd.cli.output import age, output_option, print_checks, print_fields, print_json, print_table
+from provd.cli.words import styled_health
+
+CHECK_NOW = "`provd cluster check` checks it now."
+
+
+@click.command("status")
+@output_option
+@click.pass_obj
+def cluster_status(client: Client, output: str) -> None:
+    """Show quorum, and each node's health, guests and updates.
+
+    It shows provd's last check of the cluster, and asks no node. The exit code is 3 if provd has not read
+    a cluster, if a node is unwell, or if a problem is urgent.
+    """
+    found = read_status(client)
+    if output == "json":
+        print_json(found)
+    elif found["known"]:
+        _print_status(found)
+    else:
+        click.echo(
+            "provd has read no cluster.\nTo connect yours: provd cluster connect ADDRESS\n"
+            "To create one: provd cluster create NAME HOST..."
+        )
+    if not found["healthy"]:
+        raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def read_status(client: Client) -> Json:
+    """Unknown values are None."""
+    cluster, status = client.get("/api/cluster"), client.get("/api/status")
+    health = status.get("health", {"nodes": [], "attention": []})  # An older daemon sends none.
+    watched = {one["node"]: one for one in health["nodes"]}
+    listed = {one["name"].lower(): one for one in cluster["members"]}
+    names = sorted({*watched, *listed} or {one["name"].lower() for one in cluster["remembered"]})
+    nodes = [_node(client, name, watched.get(name), listed.get(name, {})) for name in names]
+    problems = [check for check in cluster["checks"] if check["result"] == "blocked"]
+    is_frozen = cluster.get("frozen", False)
+    # The nodes are watched more often than the cluster is checked, so their news outdate its votes.
+    is_outdated = not is_frozen and any(
+        one["online"] != listed.get(name, {}).get("online", False) for name, one in watched.items()
+    )
+    is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
+    votes = ("quorate", "votes", "expected_votes", "quorum")
+    accepted = {(one["name"], one["subject"]) for one in health.get("accepted", ())}
+    # Pools that were never read do not count: scripts expect 0 without an SSH key, and right after a join.
+    unwell = [
+        one for one in nodes if one["needs_attention"] or (one["status"] == "unknown" and not one["online"])
+    ]
+    is_well = all((one["status"], one["node"]) in accepted for one in unwell)
+    is_urgent = any(one["urgent"] for one in health["attention"])
+    return {
+        "known": bool(nodes or cluster["failure"]),
+        "name": cluster["name"],
+        "healthy": bool(cluster["quorate"] and is_well and not (is_outdated or is_urgent or problems)),
+        "checked_at": cluster["asked_at"],
+        "checked_via": cluster["asked"],
+        "failure": cluster["failure"] or None,
+        "outdated": is_outdated,
+        **{key: None if is_outdated else cluster[key] for key in votes},
+        **({"votes": None} if is_frozen else {}),
+        "nodes": nodes,
+        "rollout": status.get("renewal"),
+        "attention": health["attention"],
+        "problems": problems,
+    }
+
+
+def _node(client: Client, name: str, health: Json | None, listed: Json) -> Json:
+    health = health or {
+        **dict.fromkeys(("host_id", "since", "online", "pending_updates", "settings_saved_at")),
+        "node": name,
+        "status": "unknown",
+        "message": f"provd has not checked {name} yet.",
+        "needs_attention": False,
+        "needs_restart": False,
+    }
+    system: Json = {}
+    pending: Json = {}
+    if health["host_id"] is not None:
+        system = client.get(f"/api/hosts/{health['host_id']}/system")["system"] or {}
+        pending = client.get(f"/api/hosts/{health['host_id']}/updates")
+    return {
+        **health,
+        "release": listed.get("release"),
+        "guests": system.get("guests"),
+        "restart_due": pending.get("restart_due"),
+        "updates_checked_at": pending.get("checked_at"),
+    }
+
+
+def _print_status(found: Json) -> None:
+    nodes = found["nodes"]
+    via = f" via {found['checked_via']}" if found["checked_via"] else ""
+    lists = min((one["updates_checked_at"] for one in nodes if one["updates_checked_at"]), default=None)
+    print_fields(
+        {
+            "cluster": found["name"] or "unknown",
+            "quorum": _quorum(found),
+            "checked": age(found["checked_at"]) + via + (f"; updates {age(lists)}" if lists else ""),
+            "rollout": found["rollout"] and described(found["rollout"]),
+        }
+    )
+    if nodes:
+        click.echo()
+        header = ("node", "health", "release", "guests", "updates", "settings saved")
+        print_table(header, map(_row, nodes), none="")
+        explain_unread(nodes)
+    explained = {one["name"].lower() for one in found["problems"]} & {"quorum", "qdevice", "support"}
+    attention = [_as_check(one) for one in found["attention"] if one["name"] not in explained]
+    if checks := [*attention, *found["problems"]]:
+        click.echo()
+        print_checks(sorted(checks, key=lambda one: one["result"] != "blocked"))
+
+
+def _quorum(found: Json) -> str:
+    if found["quorate"] is False and found["votes"] is None:
+        return click.style("no", fg="red")
+    if found["quorate"] is not None:
+        votes = f"{found['votes']} of {found['expected_votes']} votes, {found['quorum']} needed"
+        return f"yes: {votes}" if found["quorate"] else click.style(f"no: {votes}", fg="red")
+    if found["failure"]:
+        why = f"provd could not read the cluster: {found['failure']}"
+    elif found["checked_at"] and found["outdated"]:
+        why = "the cluster has changed since the last check"
+    else:
+        why = "provd has not read the cluster yet"
+    return f"{click.style('unknown', fg='yellow')}: {why}. {CHECK_NOW}"
+
+
+def _row(node: Json) -> tuple[str, ...]:
+    guests = node["guests"]
+    running = sum(one["status"] == "running" for one in guests or ())
+    if not guests:
+        counts = "?" if guests is None else "none"
+    else:
+        counts = f"{running} of {len(guests)} run" if node["online"] else f"{len(guests)}, state unknown"
+    return (
+        node["node"],
+        styled_health(node),
+        node["release"] or "?",
+        counts,
+        pending_words(node),
+        age(node["settings_saved_at"]),
+    )
+
+
+def _as_check(concern: Json) -> Json:
+    action = concern["action"]
+    return {
+        "name": concern["name"],
+        "result": "blocked" if concern["urgent"] else "warning",
+        "message": concern["message"],
+        "evidence": "",
+        "advice": f"{concern['advice']} Run `{action['command']}`.".lstrip(),
+    }

@@ -1,0 +1,117 @@
+"""Answers the requests of the commands that provd 0.1 could run while the daemon was stopped."""
+
+import json
+import os
+from datetime import timedelta
+from typing import Any
+
+import trio
+
+from provd.admin.settings.layers import load_settings
+from provd.baremetal.images.library import ImageLibrary
+from provd.cli.client import Client, Json
+from provd.cli.offline import as_owner, open_state
+from provd.daemon import sole_daemon
+from provd.domain.errors import NotFound
+from provd.domain.hosts import HostId
+from provd.domain.roles import Role
+from provd.provisioning.preflight.view import report_view
+from provd.provisioning.rebuild.start import RebuildRequest
+from provd.store import hosts
+from provd.store.change_signal import ChangeSignal
+from provd.store.host_changes import Fleet
+from provd.web.admin.access import token_view
+from provd.web.baremetal.images import all_tools, image_view
+from provd.web.cluster.cluster import cluster_view
+from provd.web.daemon_parts import Parts
+from provd.web.deprecated import fields
+from provd.web.hosts.host_views import one_host
+from provd.web.http import auth
+from provd.web.http.request_bodies import parse_body
+from provd.wiring import open_parts
+
+BY = "the command line"
+
+
+class OfflineClient(Client):
+    """Opens the state directory for each request. It resumes no operation."""
+
+    def request(self, method: str, path: str, body: object = None, /, **query: object) -> Any:
+        subject, *rest = path.partition("?")[0].removeprefix("/api/").split("/")
+        return trio.run(self._answer, subject, [method, *rest], body)
+
+    async def _answer(self, subject: str, request: list[str], body: Any) -> object:
+        config = load_settings(self.config_file, os.environ)
+        if subject in ("tokens", "images"):  # These need neither the sealing key nor credentials.
+            with open_state(config) as store:
+                fleet = Fleet(store, ChangeSignal())
+                if subject == "tokens":
+                    return await _tokens(fleet, request, body)
+                return await _images(ImageLibrary(config, fleet), request)
+        with as_owner(config.paths.state_dir), sole_daemon(config.paths.state_dir):
+            async with open_parts(config, os.environ) as parts:
+                return await (
+                    _cluster(parts, request) if subject == "cluster" else _hosts(parts, request, body)
+                )
+
+
+async def _tokens(fleet: Fleet, request: list[str], body: Json) -> object:
+    known = auth.list_tokens(fleet.store)
+    match request:
+        case ["GET"]:
+            return {"tokens": [token_view(one) for one in known]}
+        case ["POST"]:
+            lifetime = timedelta(hours=body["hours"]) if body["hours"] else None
+            token = await auth.create_token(
+                fleet, body["name"], by=BY, role=Role(body["role"]), lifetime=lifetime
+            )
+            return {"token": token.reveal()}
+        case ["DELETE", number]:
+            await auth.revoke_token(fleet, next(one.name for one in known if one.id == int(number)), BY)
+            return None
+    raise _unknown(request)
+
+
+async def _images(library: ImageLibrary, request: list[str]) -> object:
+    match request:
+        case ["GET"]:
+            images = [image_view(one) for one in library.everything()]
+            return {"images": images, "tools": all_tools(library.tools), "problems": library.problems()}
+        case ["POST", name, "default"]:
+            return image_view(await library.set_default(name, BY))
+        case ["POST", name, "verify"]:
+            await library.verify(name, BY)
+            return {"id": 0}
+        case ["GET", "jobs", "0"]:  # The request above returns only after a successful check.
+            return {"state": "done"}
+        case ["DELETE", name]:
+            await library.remove(name, BY)
+            return None
+    raise _unknown(request)
+
+
+async def _cluster(parts: Parts, request: list[str]) -> object:
+    match request:
+        case ["POST"]:
+            await parts.cluster_monitor.look(check_ssh=True)
+            return fields.findings(cluster_view(parts))
+        case ["DELETE", "members", name]:
+            await parts.cluster_connection.known.forget(name)
+            return None
+    raise _unknown(request)
+
+
+async def _hosts(parts: Parts, request: list[str], body: Json) -> object:
+    match request:
+        case ["GET"]:
+            return {"hosts": [one_host(parts, one) for one in parts.store.read(hosts.everyone)], "next": None}
+        case ["POST", number, "rebuild"]:  # This is always a dry run.
+            wanted = parse_body(RebuildRequest, json.dumps(body).encode())
+            return fields.preflight(
+                report_view(*await parts.rebuild_starter.check(HostId(int(number)), wanted))
+            )
+    raise _unknown(request)
+
+
+def _unknown(request: list[str]) -> NotFound:
+    return NotFound(f"{'/'.join(request[1:])} not found")

@@ -1,0 +1,283 @@
+"""`provd host`: the registered machines."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Failed, WrongUse
+from provd.cli.operations import cancel_operation, finish
+from provd.cli.output import (
+    age,
+    confirm,
+    host_argument,
+    minute,
+    output_option,
+    password_option,
+    print_fields,
+    print_json,
+    print_table,
+    wait_option,
+    yes_option,
+)
+from provd.cli.tree.grouped_help import HOST_JOBS, ByJob
+from provd.cli.words import attention_word, kind_of, styled_health, styled_state
+from provd.domain.provisioning.products import Product
+from provd.domain.text.wording import size
+
+
+@click.group(cls=ByJob, jobs=HOST_JOBS)
+def host() -> None:
+    """Work on one host: a machine that is registered in provd.
+
+    HOST is a name, MAC address or id.
+    """
+
+
+@host.command("list")
+@output_option
+@click.pass_obj
+def list_hosts(client: Client, output: str) -> None:
+    """List all hosts."""
+    hosts = client.hosts()
+    if output == "json":
+        print_json(hosts)
+        return
+    rows = [
+        (
+            one["hostname"],
+            styled_state(one["state"]),
+            age(one["state_since"]),
+            one["server_type"],
+            one["mac"],
+            one["ip"] or "",
+            click.style(attention_word(one), fg="yellow"),
+            styled_health(one.get("health")),
+        )
+        for one in hosts
+    ]
+    print_table(
+        ("name", "state", "since", "type", "mac", "address", "attention", "health"),
+        rows,
+        none="No hosts yet. Register one: provd host register MAC",
+    )
+
+
+@host.command()
+@output_option
+@host_argument
+@click.pass_obj
+def show(client: Client, host: str, output: str) -> None:
+    """Show one host and its last operations."""
+    found = client.host(host)
+    if output == "json":
+        print_json(found)
+        return
+    system = running_system(client, found)
+    guests = system.get("guests")
+    print_fields(
+        {
+            "name": found["hostname"],
+            "id": found["id"],
+            "state": f"{styled_state(found['state'])} since {minute(found['state_since'])}",
+            "health": (found.get("health") or {}).get("message"),
+            "waiting for": found["expected"],
+            "attention": found["attention"] and attention_word(found),
+            "type": found["server_type"],
+            "mac": found["mac"],
+            "address": system.get("address") or found["ip"],
+            "static address": (found["options"].get("address") or {}).get("cidr"),
+            "cluster": {True: "online", False: "offline", None: ""}[system.get("online")],
+            "release": system.get("release"),
+            "guests": "none" if guests == [] else ", ".join(map(described_guest, guests or ())),
+            "web interface": system.get("url"),
+            "memory": f"{found['memory_mib']} MiB" if found["memory_mib"] else "",
+            "protected": found["protected"],
+            "retry possible until": minute(found["retry_until"]) if found["retry_until"] else "",
+        }
+    )
+    if found["builds"]:
+        click.echo()
+        rows = [
+            (one["id"], kind_of(one), one["outcome"] or "running", minute(one["started_at"]))
+            for one in found["builds"]
+        ]
+        print_table(("operation", "kind", "outcome", "started"), rows, none="")
+
+
+def running_system(client: Client, found: Json) -> Json:
+    """Empty if provd knows none, or is too old to tell."""
+    try:
+        return client.get(f"/api/hosts/{found['id']}/system")["system"] or {}
+    except Failed:
+        return {}
+
+
+def described_guest(guest: Json) -> str:
+    return f"{guest['vmid']} {guest['name']} ({guest['status']})"
+
+
+@host.command()
+@output_option
+@host_argument
+@click.pass_obj
+def hardware(client: Client, host: str, output: str) -> None:
+    """Show the hardware of a host, and what has changed."""
+    found = client.get(f"/api/hosts/{client.host(host)['id']}/hardware")["hardware"]
+    if output == "json":
+        print_json(found)
+        return
+    if not found:
+        click.echo("Unknown until the host has been installed", err=True)
+        return
+    now = found[0]
+    print_fields(
+        {
+            "model": now["product"],
+            "memory": size(now["memory_mib"] << 20) if now["memory_mib"] else "",
+            "processor": now["processor"],
+            "firmware": now["firmware"],
+            "reported": minute(now["last_at"]),
+        }
+    )
+    click.echo()
+    disks = [(one["device"], one["model"], one["serial"], one["firmware"]) for one in now["disks"]]
+    print_table(("disk", "model", "serial number", "firmware"), disks, none="The disks are unknown")
+    click.echo()
+    print_table(("network card", "mac"), [(one["name"], one["mac"]) for one in now["network_cards"]], none="")
+    if changes := [(minute(one["first_at"]), change) for one in found for change in one["changes"]]:
+        click.echo()
+        print_table(("since", "change"), changes, none="")
+
+
+@host.command("register")
+@click.argument("mac")
+@click.option("--type", "server_type", metavar="TYPE", help="A server type. Needed if there are several.")
+@click.option("--name", metavar="NAME", help="Default: the next free name of the type.")
+@click.option(
+    "--product",
+    type=click.Choice([product.value for product in Product]),
+    help="What rebuilds install. Default: that of its type.",
+)
+@click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")
+@output_option
+@click.pass_obj
+def add(
+    client: Client,
+    mac: str,
+    server_type: str | None,
+    name: str | None,
+    product: str | None,
+    serial: str | None,
+    output: str,
+) -> None:
+    """Register a machine by MAC address, without booting it.
+
+    Nothing changes on the machine. For one that has booted from the network, use `provd host inspect`.
+    """
+    if server_type is None:
+        types = [one["key"] for one in client.get("/api/server-types")["server_types"]]
+        if len(types) != 1:
+            raise WrongUse(f"Choose a server type with --type: {', '.join(types) or 'none is defined yet'}")
+        [server_type] = types
+    body = {"mac": mac, "server_type": server_type, "hostname": name, "serial": serial}
+    if product:
+        body["options"] = {"product": product}
+    added = client.post("/api/hosts", {key: value for key, value in body.items() if value})
+    if output == "json":
+        print_json(added)
+    else:
+        click.echo(f"Registered {added['hostname']}. To install it: provd host rebuild {added['hostname']}")
+
+
+@host.command()
+@host_argument
+@yes_option
+@click.pass_obj
+def adopt(client: Client, host: str, yes: bool) -> None:
+    """Copy a running node's settings into its profile.
+
+    Shows its network, DNS and time servers, kernel arguments and repositories, and asks for confirmation.
+    You can change them in the profile afterwards.
+    """
+    import yaml  # the other commands start faster without it
+
+    found = client.host(host)
+    path = f"/api/hosts/{found['id']}"
+    present = client.get(f"{path}/present-options")
+    if present["options"] == found["options"]:
+        click.echo(f"{found['hostname']} already has these options.")
+        return
+    click.echo(yaml.safe_dump(present["options"], sort_keys=False, allow_unicode=True), nl=False)
+    for problem in present["problems"]:
+        click.secho(f"Not possible in a profile: {problem}", fg="yellow", err=True)
+    confirm(f"Replace the options of {found['hostname']} with these?", yes)
+    client.request("PATCH", path, {"options": present["options"]})
+    click.echo(
+        f"A rebuild of {found['hostname']} uses these options, and its own files for all other settings."
+    )
+
+
+@host.command()
+@host_argument
+@wait_option
+@output_option
+@click.pass_obj
+def apply_profile(client: Client, host: str, waits: bool, output: str) -> None:
+    """Apply the profile to a running node again.
+
+    Changes only what differs, and does not restart the host.
+    """
+    finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/apply-profile", {}), waits, output)
+
+
+@host.command()
+@host_argument
+@password_option
+@wait_option
+@output_option
+@click.pass_obj
+def retry(client: Client, host: str, password: str | None, waits: bool, output: str) -> None:
+    """Retry a failed join, without another installation."""
+    path = f"/api/hosts/{client.host(host)['id']}/rejoin"
+    finish(client, client.post(path, {"cluster_password": password}), waits, output)
+
+
+@host.command()
+@host_argument
+@yes_option
+@output_option
+@click.pass_obj
+def cancel(client: Client, host: str, yes: bool, output: str) -> None:
+    """Cancel the host's running operation.
+
+    It is short for `provd operation cancel` with the number of that operation.
+    """
+    found = client.host(host)
+    if found["operation_id"] is None:
+        raise Failed(f"{found['hostname']} has no running operation")
+    cancel_operation(client, found["operation_id"], yes, output)
+
+
+@host.command()
+@host_argument
+@click.argument("reason")
+@click.pass_obj
+def protect(client: Client, host: str, reason: str) -> None:
+    """Block rebuilds of a host.
+
+    REASON is shown to anyone who tries.
+    """
+    found = client.host(host)
+    client.request("PUT", f"/api/hosts/{found['id']}/protection", {"reason": reason})
+    click.echo(
+        f"{found['hostname']} is protected. To end it: provd host unprotect {found['hostname']}", err=True
+    )
+
+
+@host.command()
+@host_argument
+@click.pass_obj
+def unprotect(client: Client, host: str) -> None:
+    """Allow rebuilds of a host again."""
+    found = client.host(host)
+    client.request("DELETE", f"/api/hosts/{found['id']}/protection")
+    click.echo(f"{found['hostname']} can be rebuilt again", err=True)

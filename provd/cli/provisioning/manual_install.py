@@ -1,0 +1,87 @@
+"""A system that the owner installs from a USB stick: the installer sheet, and the login to that system."""
+
+import shutil
+import sys
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.cluster.root_login import ask_password, confirm_fingerprint
+from provd.cli.errors import WrongUse
+from provd.cli.output import (
+    WIDEST,
+    complete_host,
+    folded,
+    output_option,
+    print_fields,
+    print_json,
+    print_table,
+)
+
+fingerprint_option = click.option(
+    "--fingerprint", help="SHA-256 of the installed system's certificate. Default: show it, and ask."
+)
+
+
+@click.command()
+@click.argument("host", default="", shell_complete=complete_host)
+@click.option("--saved-settings", "snapshot", type=int, metavar="ID", help="Default: the newest.")
+@output_option
+@click.pass_obj
+def sheet(client: Client, host: str, snapshot: int | None, output: str) -> None:
+    """Show what to enter in the installer.
+
+    This is for an installation from a USB stick, and names the disks to leave alone. It needs no running
+    node. Without HOST, it is for a new node.
+    """
+    if snapshot is not None and not host:
+        raise WrongUse("--saved-settings needs a HOST")
+    place = f"/api/hosts/{client.host(host)['id']}" if host else "/api/fresh-system"
+    (print_json if output == "json" else print_sheet)(
+        client.get(f"{place}/installer-sheet", snapshot=snapshot)
+    )
+
+
+def print_sheet(found: Json) -> None:
+    width = min(shutil.get_terminal_size().columns, WIDEST) - 2
+
+    def items(*texts: str) -> None:
+        for text in filter(None, texts):
+            click.echo(f"- {folded(text, width, '  ')}")
+
+    click.secho(f"To install {found['hostname'] or 'a new node'} from a USB stick:", bold=True)
+    items(*found["warnings"])
+    click.secho("\n1. LEAVE THESE DISKS ALONE" if found["disks"] else "\n1. Choose the disk", bold=True)
+    if found["disks"]:
+        rows = [(one["model"], one["size"], one["serial"], one["holds"]) for one in found["disks"]]
+        print_table(("model", "size", "serial number", "contents"), rows, none="")
+    items(*found["disk_advice"])
+    click.secho("\n2. Enter this in the installer", bold=True)
+    print_fields(
+        {
+            one["label"]: " ".join(filter(None, [one["value"], one["hint"] and f"({one['hint']})"]))
+            for one in found["entries"]
+        }
+    )
+    click.secho("\n3. When the new system has started", bold=True)
+    items(found["network_advice"])
+    for command in found["console_commands"]:
+        click.echo(f"    {command}")
+    items(found["fingerprint_advice"], f"Then run here: `{found['command']}`")
+
+
+def ask_onto(
+    client: Client, address: str, fingerprint: str | None, password: str | None, host: str = ""
+) -> Json:
+    """The field `onto` of a request. It asks for what is missing."""
+    if fingerprint is None:
+        try:
+            found = client.post("/api/fresh-system/fingerprint", {"address": address})
+        except WrongUse as exc:
+            command = f"provd host sheet {host}".strip()
+            raise WrongUse(f"{exc.message}. To see how to install it, run `{command}`") from exc
+        address, fingerprint = found["address"], found["fingerprint"]
+        confirm_fingerprint(address, found["fingerprint"], found["advice"])
+    if password is None and sys.stdin.isatty():
+        click.echo("Enter the password that you have chosen in the installer.", err=True)
+    return {"address": address, "fingerprint": fingerprint, "password": ask_password(password)}

@@ -1,0 +1,69 @@
+"""The command that removes a host."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Failed
+from provd.cli.operations import finish
+from provd.cli.output import confirm, host_argument, output_option, password_option, wait_option, yes_option
+from provd.cli.provisioning.wipe import described
+
+
+@click.command()
+@host_argument
+@click.option(
+    "--cluster",
+    type=click.Choice(["remove", "keep"]),
+    help="For cluster nodes. remove: also from the cluster and the inventory. keep: only from provd.",
+)
+@click.option("--erase", "wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
+@click.option("--wipe", is_flag=True, hidden=True)
+@password_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def remove(
+    client: Client,
+    host: str,
+    cluster: str | None,
+    wipe: bool,
+    password: str | None,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Remove a host from provd."""
+    found = client.host(host)
+    checked = _check(client, found, cluster, wipe, password)
+    where = "provd, the cluster and the inventory" if cluster == "remove" else "provd"
+    known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
+    disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
+    erasure = f", and erase {disks}" if wipe else ""
+    lost = ", ".join(checked["lost_guests"])
+    for sentence in (*checked["forgets"], *([f"These guests cannot migrate: {lost}."] if lost else [])):
+        click.echo(sentence, err=True)
+    confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
+    if checked["ends_replacement"]:
+        confirm(f"{found['hostname']} is offline. Give up replacing it from its saved settings?", yes)
+    body = {"cluster_password": password} if password else None
+    query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
+    operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)
+    if operation is not None:
+        finish(client, operation, waits, output)
+    else:
+        click.echo(f"Removed {found['hostname']}", err=True)
+
+
+def _check(client: Client, host: Json, cluster: str | None, wipe: bool, password: str | None) -> Json:
+    """Raises `Failed` if provd would refuse the removal."""
+    request = {"keep": cluster != "remove", "wipe": wipe, "cluster_password": password}
+    checked: Json = client.post(f"/api/hosts/{host['id']}/removal-check", request)
+    if checked["problem"]:
+        raise Failed(checked["problem"])
+    if checked["member"] and cluster is None:
+        raise Failed(
+            f"{host['hostname']} is in the cluster: use --cluster remove to also remove it from the "
+            "cluster and the inventory, or --cluster keep to remove it from provd only"
+        )
+    return checked

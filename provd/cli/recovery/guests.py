@@ -1,0 +1,136 @@
+"""The command for the guests of a dead or replaced member."""
+
+import sys
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Failed, WrongUse
+from provd.cli.operations import finish
+from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
+from provd.cli.recovery.rescue import by_guest
+from provd.domain.recovery.forecast.words import ask_forecast
+
+_FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore-guest"}
+
+
+@click.command()
+@host_argument
+@click.option("--start", type=int, multiple=True, metavar="VMID", help="Start it, also after its restore.")
+@click.option(
+    "--restore-guest",
+    "--restore",
+    "restore",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="Restore its newest suitable backup.",
+)
+@click.option(
+    "--backup",
+    "backups",
+    multiple=True,
+    metavar="VMID=VOLUME",
+    callback=by_guest,
+    help="Restore it from this backup.",
+)
+@click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
+@click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
+@click.option("--accept-missing", is_flag=True, help="Start guests whose replica or backup lacks volumes.")
+@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def guests(
+    client: Client,
+    host: str,
+    start: tuple[int, ...],
+    restore: tuple[int, ...],
+    backups: dict[int, str],
+    from_replica: tuple[int, ...],
+    dismiss: tuple[int, ...],
+    accept_missing: bool,
+    old_system_is_off: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Start or restore the guests of a dead or replaced node.
+
+    Without options, it lists them. Each option with a VMID can be repeated.
+    """
+    restore = tuple(dict.fromkeys((*restore, *backups)))
+    if set(restore) & set(from_replica) or set(dismiss) & {*start, *restore, *from_replica}:
+        raise WrongUse("Choose one action for each guest")
+    found = client.host(host)
+    path = f"/api/hosts/{found['id']}/guests"
+    for vmid in dismiss:
+        client.request("DELETE", f"{path}/{vmid}")
+    listed = client.get(path) if found["operation_id"] or dismiss else client.post(f"{path}/check", {})
+    actions = dict.fromkeys(start, "start") | dict.fromkeys(restore, "restore")
+    actions |= dict.fromkeys(from_replica, "replica")
+    if not actions:
+        _print_list(listed, found["hostname"], output)
+        return
+    tasks = {one["vmid"]: one for one in listed["guests"]}
+    if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
+        raise Failed(f"Guest {unlisted[0]} is not on the list of {found['hostname']}")
+    for vmid, backup in backups.items():
+        if backup != tasks[vmid]["backup"]:
+            # The daemon finds out what it lacks, and then does not start the guest.
+            message = f"{tasks[vmid]['message']} You have chosen {backup}."
+            tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": [], "message": message}
+    # The daemon accepts the start of an unlisted guest if that runs already.
+    orders = [
+        _order(tasks[vmid], action, vmid in start, accept_missing)
+        if vmid in tasks
+        else {"vmid": vmid, "action": action}
+        for vmid, action in actions.items()
+    ]
+    if restore or from_replica:
+        click.echo("\n".join(_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
+        confirm("These guests continue from the state of their copy. Continue?", yes)
+    asks = any(tasks[vmid]["needs_word"] for vmid in from_replica) and not yes and sys.stdin.isatty()
+    if asks and not old_system_is_off:
+        old_system_is_off = click.confirm("Is the old system off, and does it stay off?", err=True)
+    finish(
+        client, client.post(path, {"guests": orders, "old_system_is_off": old_system_is_off}), waits, output
+    )
+
+
+def _order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
+    lacks = {
+        "start": task["came_without"],
+        "replica": task["replica_lacks"],
+        "restore": task["backup_lacks"] if start else [],
+    }[action]
+    if lacks and not accept_missing:
+        raise Failed(
+            f"Guest {task['vmid']} would start without the data of {', '.join(lacks)}. "
+            "To accept that, use --accept-missing"
+        )
+    backup = task["backup"] if action == "restore" else None
+    return {"vmid": task["vmid"], "action": action, "backup": backup or "", "start": start, "without": lacks}
+
+
+def _line(task: Json) -> str:
+    lost = ", ".join(task["came_without"])
+    came = f" It came back without the data of {lost}." if lost else ""
+    return f"{task['vmid']} {task['name']}".rstrip() + f": {task['message']}{came}"
+
+
+def _print_list(listed: Json, hostname: str, output: str) -> None:
+    if output == "json":
+        print_json(listed)
+        return
+    for task in listed["guests"]:
+        click.echo(_line(task))
+        for action in (one for one in task["actions"] if one in _FLAGS):
+            word = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
+            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{word}")
+    if listed["busy"] or not listed["guests"]:
+        hint = "" if listed["offline"] else f" {ask_forecast(hostname)}"
+        click.echo(listed["busy"] or f"No guest of {hostname} needs attention.{hint}", err=True)
+    elif listed["offline"]:
+        click.echo(f"To run them on the other nodes: provd host rescue {hostname}", err=True)

@@ -1,0 +1,187 @@
+"""The command that brings the guests of a dead member up on the others."""
+
+import re
+import shutil
+import sys
+from collections.abc import Iterator
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.confirmation import print_findings, verbose_option
+from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.operations import finish
+from provd.cli.output import (
+    WIDEST,
+    confirm,
+    folded,
+    host_argument,
+    minute,
+    output_option,
+    print_json,
+    wait_option,
+    yes_option,
+)
+from provd.cli.words import guest_label
+from provd.domain.text.wording import counted
+
+_COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
+
+
+def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str, ...]) -> dict[int, str]:
+    found = {int(it[1]): it[2] for pair in pairs if (it := re.fullmatch(r"([0-9]{1,9})=(.+)", pair))}
+    if len(found) < len(pairs):
+        raise click.BadParameter(f"name each guest once, as {option.metavar}")
+    return found
+
+
+@click.command()
+@host_argument
+@click.option("--leave-out", type=int, multiple=True, metavar="VMID", help="This guest stays where it is.")
+@click.option(
+    "--target",
+    "targets",
+    multiple=True,
+    metavar="VMID=NODE",
+    callback=by_guest,
+    help="The node that takes this guest. Default: provd chooses.",
+)
+@click.option(
+    "--backup",
+    "backups",
+    multiple=True,
+    metavar="VMID=VOLUME",
+    callback=by_guest,
+    help="Restore this backup. --verbose lists them. Default: the guest's best source.",
+)
+@click.option(
+    "--overcommit",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="Your word that this guest uses much less memory and thin space than it has.",
+)
+@click.option(
+    "--accept-missing", is_flag=True, help="With --yes, also rescue guests that lose a disk or device."
+)
+@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
+@click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
+@click.option("--dry-run", is_flag=True, help="Only show the plan.")
+@verbose_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def rescue(
+    client: Client,
+    /,
+    host: str,
+    leave_out: tuple[int, ...],
+    targets: dict[int, str],
+    backups: dict[int, str],
+    overcommit: tuple[int, ...],
+    accept_missing: bool,
+    dry_run: bool,
+    verbose: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+    **consents: bool,
+) -> None:
+    """Run the guests of a dead node on the other nodes.
+
+    Each guest comes from shared storage, a replica or a backup. provd shows the plan, and asks once.
+    Each option with a VMID can be repeated.
+
+    The exit code is 1 if a guest stays behind that you have not left out.
+    """
+    chosen = sorted({*targets, *backups, *overcommit})
+    if both := [one for one in chosen if one in leave_out]:
+        raise WrongUse(f"Guest {both[0]} is left out, so it takes no other option")
+    path = f"/api/hosts/{client.host(host)['id']}/rescue"
+    choices = [
+        {
+            "vmid": one,
+            "target": targets.get(one, ""),
+            "backup": backups.get(one, ""),
+            "overcommit": one in overcommit,
+        }
+        for one in chosen
+    ]
+    body: Json = {"leave_out": leave_out, "guests": choices, **consents}
+    plan = client.post(path, body, dry_run="true")
+    needed = {"old_system_is_off": plan["needs_word"], "lower_expected_votes": plan["needs_lower_votes"]}
+    asked = {name: True for name in needed if needed[name] and not consents[name]}
+    if asked and not dry_run and not yes and sys.stdin.isatty():
+        # The one question below asks for these. `--yes` does not give them.
+        plan = client.post(path, body | asked, dry_run="true")
+    if dry_run and output == "json":
+        print_json(plan)
+    else:
+        _print_guests(plan, verbose, err=not dry_run)
+    if plan["verdict"] == "blocked":
+        raise Blocked(plan["message"], plan["checks"])
+    print_findings([plan], verbose)
+    click.echo(plan["message"], err=True)
+    if dry_run:
+        return
+    accepts = accept_missing or not yes
+    coming = _with_verdict(plan, "comes", "needs_consent") if accepts else _with_verdict(plan, "comes")
+    if coming or plan["needs_lower_votes"]:
+        confirm(_question(plan, coming, asks_word="old_system_is_off" in asked), yes)
+        finish(client, client.post(path, _request(plan, accepts=accepts)), waits, output)
+    elif output == "json":
+        print_json(plan)
+    if behind := " ".join(_left_behind(plan, accepts=accepts)):
+        raise Failed(behind)
+
+
+def _with_verdict(plan: Json, *verdicts: str) -> list[Json]:
+    return [one for one in plan["guests"] if one["verdict"] in verdicts]
+
+
+def _request(plan: Json, *, accepts: bool) -> Json:
+    shown: Json = plan["confirmation"]
+    return shown if accepts else shown | {"guests": [one | {"without": []} for one in shown["guests"]]}
+
+
+def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
+    effects = ["lowers the expected votes"] if plan["needs_lower_votes"] else []
+    if coming:
+        effects.append(f"rescues {counted(coming, 'guest')}")
+    sentences = [f"This {', and '.join(effects)}."]
+    sentences += [
+        f"{guest_label(one)} comes without {', '.join(loss['key'] for loss in one['losses'])}."
+        for one in coming
+        if one["losses"]
+    ]
+    if not asks_word:
+        return "\n".join([*sentences, "Continue?"])
+    risk = "A node that has only lost its network still runs its guests, and two copies destroy their disks."
+    return "\n".join([*sentences, risk, f"Is {plan['hostname']} off, does it stay off, and may provd begin?"])
+
+
+def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
+    if stuck := _with_verdict(plan, "cannot_come"):
+        yield f"Not rescued: {', '.join(map(guest_label, stuck))}. The plan above says why."
+    if not accepts and (unaccepted := _with_verdict(plan, "needs_consent")):
+        names = ", ".join(map(guest_label, unaccepted))
+        yield f"Not rescued without your consent: {names}. To accept the losses, use --accept-missing."
+
+
+def _print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
+    width = min(shutil.get_terminal_size().columns, WIDEST) - 2
+    for guest in plan["guests"]:
+        summary = click.style(guest["summary"], fg=_COLOURS.get(guest["verdict"]))
+        click.echo(f"{click.style(guest_label(guest), bold=True)}: {summary}", err=err)
+        for line in filter(None, _details(guest, verbose)):
+            click.echo(f"  {folded(line, width, '  ')}", err=err)
+
+
+def _details(guest: Json, verbose: bool) -> Iterator[str]:
+    yield guest["message"]
+    yield from (f"Without {one['key']}: {one['reason']}." for one in guest["losses"])
+    yield guest["advice"] and f"→ {guest['advice']}"
+    if verbose:
+        yield f"Possible targets: {', '.join(guest['targets'])}" if guest["targets"] else ""
+        yield from (f"Backup of {minute(one['at'])}: {one['volume']}" for one in guest["backups"])

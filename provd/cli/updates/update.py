@@ -1,0 +1,265 @@
+"""The commands for updates, restarts and maintenance."""
+
+from collections.abc import Sequence
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.cluster.cluster import print_renewal
+from provd.cli.confirmation import print_findings, print_summary, verbose_option
+from provd.cli.errors import raise_if_blocked
+from provd.cli.operations import finish
+from provd.cli.output import (
+    complete_host,
+    confirm,
+    guests_option,
+    host_argument,
+    minute,
+    output_option,
+    print_checks,
+    print_json,
+    print_table,
+    wait_option,
+    yes_option,
+)
+from provd.cli.tree.either_order import WordOrHost, word_and_host
+
+MODES = ("on", "off")
+
+shut_down_option = click.option(
+    "--shut-down-guests", is_flag=True, help="Guests that cannot migrate at all may be shut down meanwhile."
+)
+no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
+dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
+
+
+@click.command("update")
+@host_argument
+@guests_option
+@shut_down_option
+@no_restart_option
+@dry_run_option
+@verbose_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def update_host(
+    client: Client,
+    host: str,
+    restart_guests: bool,
+    shut_down_guests: bool,
+    no_restart: bool,
+    dry_run: bool,
+    verbose: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Install the updates of a node.
+
+    If they need a restart, its guests migrate to other nodes, and back afterwards.
+    """
+    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
+    if started := _start_host(client, "update", host, request, dry_run, verbose, yes, output):
+        finish(client, started, waits, output)
+
+
+@click.command("restart")
+@host_argument
+@guests_option
+@shut_down_option
+@click.option("--unpin-kernel", is_flag=True, help="Try the newest kernel, and end the pin if it works.")
+@dry_run_option
+@verbose_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def restart_host(
+    client: Client,
+    host: str,
+    restart_guests: bool,
+    shut_down_guests: bool,
+    unpin_kernel: bool,
+    dry_run: bool,
+    verbose: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Restart a node, and verify it.
+
+    Its guests migrate to other nodes, and back afterwards.
+    """
+    request = _guests(restart_guests, shut_down_guests) | ({"unpin_kernel": True} if unpin_kernel else {})
+    if started := _start_host(client, "restart", host, request, dry_run, verbose, yes, output):
+        finish(client, started, waits, output)
+
+
+def _guests(restart_guests: bool, shut_down_guests: bool) -> Json:
+    """An older daemon refuses the second field."""
+    return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
+
+
+def _start_host(
+    client: Client, verb: str, host: str, request: Json, dry_run: bool, verbose: bool, yes: bool, output: str
+) -> Json | None:
+    """Returns the operation, unless it is a dry run."""
+    path = f"/api/hosts/{client.host(host)['id']}/{verb}"
+    report = client.post(path, request, dry_run="true")
+    if dry_run and output == "json":
+        print_json(report)
+    show_plan(verb, [report], verbose)
+    if dry_run:
+        return None
+    confirm(f"{verb.capitalize()} {report['hostname']}?", yes)
+    started: Json = client.post(path, request)
+    return started
+
+
+@click.command("update")
+@click.argument("hosts", nargs=-1, shell_complete=complete_host)
+@guests_option
+@shut_down_option
+@no_restart_option
+@click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
+@dry_run_option
+@verbose_option
+@yes_option
+@output_option
+@click.pass_obj
+def update_cluster(
+    client: Client,
+    hosts: tuple[str, ...],
+    restart_guests: bool,
+    shut_down_guests: bool,
+    no_restart: bool,
+    window: str | None,
+    dry_run: bool,
+    verbose: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Install updates, one node at a time.
+
+    With HOSTS, only on those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
+    """
+    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart, "window": window}
+    _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output)
+
+
+@click.command("restart")
+@click.argument("hosts", nargs=-1, shell_complete=complete_host)
+@guests_option
+@shut_down_option
+@click.option("--between", "window", metavar="22:00-06:00", help="Start restarts only between these times.")
+@dry_run_option
+@verbose_option
+@yes_option
+@output_option
+@click.pass_obj
+def restart_cluster(
+    client: Client,
+    hosts: tuple[str, ...],
+    restart_guests: bool,
+    shut_down_guests: bool,
+    window: str | None,
+    dry_run: bool,
+    verbose: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Restart all nodes, one at a time.
+
+    With HOSTS, only those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
+    """
+    request = {**_guests(restart_guests, shut_down_guests), "window": window}
+    _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output)
+
+
+def _start_cluster(
+    client: Client,
+    verb: str,
+    hosts: Sequence[str],
+    choices: Json,
+    dry_run: bool,
+    verbose: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    path, request = f"/api/cluster/{verb}", {"hosts": [client.host(one)["id"] for one in hosts] or None}
+    reports = client.post(path, request | choices, dry_run="true")["hosts"]
+    if dry_run and output == "json":
+        print_json(reports)
+    show_plan(verb, reports, verbose)
+    if not dry_run:
+        confirm(f"{verb.capitalize()} {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
+        print_renewal(client.post(path, request | choices), output)
+        click.echo("To see the progress: provd cluster rollout", err=True)
+
+
+@click.command()
+@click.option("--refresh", is_flag=True, help="Let the nodes download their package lists first.")
+@output_option
+@click.pass_obj
+def updates(client: Client, refresh: bool, output: str) -> None:
+    """List pending updates and due restarts. Installs nothing."""
+    found = (client.post if refresh else client.get)("/api/cluster/updates")["hosts"]
+    if output == "json":
+        print_json(found)
+        return
+    restart = {True: "due", False: "no", None: "?"}
+    rows = [
+        (
+            one["hostname"],
+            one["summary"],
+            restart[one["restart_due"]],
+            one["kernel"] or "?",
+            minute(one["checked_at"]) if one["checked_at"] else "",
+        )
+        for one in found
+    ]
+    print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No node is registered")
+    for one in found:
+        if pin := one.get("pin"):
+            click.secho(f"{pin['message']} {pin['advice']} Next: {pin['command']}", fg="yellow", err=True)
+        if one["problem"]:
+            click.secho(f"{one['hostname']}: {one['problem']}", fg="yellow", err=True)
+
+
+@click.command()
+@host_argument
+@click.argument("mode", type=WordOrHost(MODES))
+@guests_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def maintenance(
+    client: Client, host: str, mode: str, restart_guests: bool, waits: bool, yes: bool, output: str
+) -> None:
+    """Migrate the guests off a node, or back.
+
+    After `on` has ended, you can shut the node down. Start it again before `off`.
+    """
+    mode, host = word_and_host(MODES, mode, host)
+    path = f"/api/hosts/{client.host(host)['id']}/maintenance"
+    if mode == "off":
+        finish(client, client.request("DELETE", path), waits, output)
+        return
+    request = {"restart_guests": restart_guests}
+    report = client.post(path, request, dry_run="true")
+    raise_if_blocked([report])
+    print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
+        confirm(f"Put {report['hostname']} into maintenance anyway?", yes)
+    finish(client, client.post(path, request), waits, output)
+
+
+def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
+    """Raises `Blocked`."""
+    raise_if_blocked(reports)
+    print_findings(reports, verbose)
+    nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
+    print_summary({verb.capitalize(): nodes, "Erased": ["Nothing."]})

@@ -1,0 +1,221 @@
+"""Finds the newest backup that is fit for a guest of a dead member."""
+
+import re
+import shlex
+from collections import Counter, defaultdict
+from collections.abc import Mapping, Sequence
+from functools import partial
+
+from attrs import Factory, define, evolve
+
+from provd.cluster.dead_node.backup_listing import holders, is_local, list_backups
+from provd.cluster.dead_node.query import Inquiry
+from provd.cluster.guests.restore_volumes.slots import backup_of
+from provd.cluster.storage.location import backups_in
+from provd.domain.guests.recovery_options import (
+    Backup,
+    GuestRemains,
+    Place,
+    restoration,
+)
+from provd.proxmox.read import backups
+from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.probe import NoAnswer, each
+
+BACKUPS_READ = 5
+"""provd opens so many fit backups of a guest, and gives a storage up after so many have failed to open."""
+UNFIT_READ = 240
+"""On each storage, it passes over so many of other guests, or without disks: ten days of hourly backups."""
+LOCKED_READ = 30
+"""The same for backups with another encryption key, each of which costs a command in each search."""
+_OTHER_KEY = re.compile(r"(wrong|missing) key|manifest has no signature")
+"""The words of proxmox-backup-client."""
+OPENED_TOGETHER = 12
+"""One command opens so many backups, one after the other."""
+
+
+async def read_ahead(inquiry: Inquiry, guests: Sequence[StoredGuest]) -> None:
+    """Open the newest backup of each guest that has a local disk, with few commands."""
+    shared = {name for name, one in inquiry.storages.items() if one.is_shared}
+    local = [guest for guest in guests if any(one.storage not in shared for one in guest.disks)]
+    wanted: dict[str, list[backups.ListedBackup]] = {}
+    for guest, (listed, _) in zip(local, await each(partial(list_backups, inquiry), local), strict=True):
+        newest = next((one for one in listed if not one.defect), None)
+        if newest is not None and newest not in inquiry.opened:
+            wanted.setdefault(holders(inquiry, guest, newest)[0], []).append(newest)
+    batches = [
+        (node, tuple(listed[start : start + OPENED_TOGETHER]))
+        for node, listed in wanted.items()
+        for start in range(0, len(listed), OPENED_TOGETHER)
+    ]
+    await each(partial(_open_together, inquiry), batches)
+
+
+async def _open_together(inquiry: Inquiry, batch: tuple[str, tuple[backups.ListedBackup, ...]]) -> None:
+    node, listing = batch
+    answer = await inquiry.witnesses.ask([node], backups.read_contents, node, listing)
+    inquiry.opened.update({} if isinstance(answer, NoAnswer) else answer)
+
+
+@define
+class _Search:
+    """Opens the backups with a guest's ID, the newest first. Unfit ones do not hide those behind them."""
+
+    inquiry: Inquiry
+    guest: StoredGuest
+    waiting: list[backups.ListedBackup]
+    is_chosen: bool
+    unfit: dict[backups.ListedBackup, str] = Factory(dict)
+    """Each with the reason."""
+    unread: list[backups.ListedBackup] = Factory(list)
+    """Those among them that may still be fit."""
+    choosable: list[backups.ListedBackup] = Factory(list)
+    """Those among them that only differ in their uid."""
+    _fit_count: int = 0
+    _misses: Counter[tuple[str, str, int]] = Factory(Counter)
+
+    async def next_fit(self) -> tuple[backups.ListedBackup, Backup] | None:
+        while self.waiting and self._fit_count < BACKUPS_READ:
+            listed = self.waiting.pop(0)
+            if listed.defect:
+                self.unfit[listed] = listed.defect
+            elif backup := await self._open(listed):
+                self._fit_count += 1
+                return listed, backup
+        return None
+
+    async def _open(self, listed: backups.ListedBackup) -> Backup | None:
+        inquiry, nodes = self.inquiry, holders(self.inquiry, self.guest, listed)
+        if listed not in inquiry.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
+            batch = (listed, *(other for other in self._beside(listed) if other not in inquiry.opened))
+            await _open_together(inquiry, (nodes[0], batch[:OPENED_TOGETHER]))
+        content: backups.BackupContent | NoAnswer
+        if listed in inquiry.opened:
+            content = inquiry.opened[listed]
+        else:
+            content = await inquiry.witnesses.ask(nodes, backups.read_content, listed)
+        if isinstance(content, NoAnswer):
+            self.unread.append(listed)
+            limit = LOCKED_READ if _OTHER_KEY.search(content.reason) else BACKUPS_READ
+            self._pass_over(listed, f"it cannot be read ({content.reason})", limit)
+            return None
+        inquiry.opened[listed] = content
+        backup = backup_of(self.guest, listed, content)
+        content = evolve(content, holds=backup.holds)
+        if reason := backups.why_unfit(content, self.guest, is_chosen=self.is_chosen):
+            has_system = self.guest.has_system_in(content.holds)
+            if has_system and not backups.why_unfit(content, self.guest, is_chosen=True):
+                self.choosable.append(listed)
+            self._pass_over(listed, reason, UNFIT_READ)
+            return None
+        return backup
+
+    def _pass_over(self, listed: backups.ListedBackup, reason: str, limit: int) -> None:
+        self.unfit[listed] = reason
+        self._misses[key := (*listed.place, limit)] += 1
+        if self._misses[key] == limit:
+            self.unread += (rest := self._beside(listed))
+            self.unfit |= dict.fromkeys(rest, f"the search has stopped after {limit} unusable backups there")
+            self.waiting = [other for other in self.waiting if other not in self.unfit]
+
+    def _beside(self, listed: backups.ListedBackup) -> list[backups.ListedBackup]:
+        return [other for other in self.waiting if other.place == listed.place and not other.defect]
+
+
+async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains, wanted: str) -> GuestRemains:
+    """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
+    listing, unsearched = await list_backups(inquiry, guest, wanted.partition(":")[0])
+    search = _Search(inquiry, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
+    kept = restoration(found, elsewhere=inquiry.is_rescue).kept
+    needed = {volume.key for volume in found.volumes if volume.key not in kept and not volume.is_path}
+    best, behind = await _best(search, needed)
+    passed_over = dict(search.unfit)
+    if best is not None:
+        listed, backup = best
+        older = await _older(search, behind, needed - backup.holds)
+        obstacle = await _obstacle(inquiry, guest, listed)
+        found = evolve(found, backup=backup, older=older, restore_obstacle=obstacle)
+    opened = (row for row in passed_over if row in inquiry.opened)
+    foreign = {row.storage for row in opened if backups.is_foreign(inquiry.opened[row], guest)}
+    copies = [copy for copy in (found.backup, found.replica) if copy is not None]
+    newer = [row for row in search.choosable if all(row.at > copy.at for copy in copies)]
+    return evolve(
+        found,
+        backup_advice=_how_to_choose(inquiry, guest, newer[0]) if newer else "",
+        is_backup_chosen=bool(wanted),
+        unsearched=[*found.unsearched, *unsearched],
+        unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(inquiry, guest, name)],
+        passed_over=_by_reason(passed_over | {row: search.unfit[row] for row in search.unread}),
+        has_unread_backup=bool(search.unread),
+        shares_id_on=sorted(foreign),
+    )
+
+
+def _how_to_choose(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    arguments = f"{inquiry.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
+    rescue, at_home = f"`provd host rescue {arguments}`", f"`provd host guests {arguments}`"
+    if inquiry.is_rescue or listed.node not in ("", guest.node):
+        command = rescue
+    elif guest.node in inquiry.view.online:
+        command = at_home
+    else:
+        command = f"{rescue}, or {at_home} after a replacement"
+    return f"If you know that the backup with another uid is of this guest, run {command}."
+
+
+async def _best(
+    search: _Search, needed: set[str]
+) -> tuple[tuple[backups.ListedBackup, Backup] | None, list[Backup]]:
+    """Return the backup to restore, and the older ones that were opened on the way."""
+    if (best := await search.next_fit()) is None:
+        return None, []
+    (listed, backup), behind = best, []
+    # provd's own backup must not hide a more complete one of the owner.
+    while listed.is_final and not needed <= backup.holds and (other := await search.next_fit()):
+        if other[1].holds & needed > backup.holds & needed:
+            search.unfit[listed] = f"it lacks {', '.join(sorted(needed - backup.holds))}"
+            listed, backup = other
+        else:
+            behind.append(other[1])
+    return (listed, backup), behind
+
+
+async def _older(search: _Search, opened: list[Backup], lacking: set[str]) -> dict[str, str]:
+    """Return an older backup for each lacking volume that has one, because it was excluded lately."""
+    while lacking.difference(*(backup.holds for backup in opened)) and (fit := await search.next_fit()):
+        opened = [*opened, fit[1]]
+    found: dict[str, str] = {}
+    for backup in opened:
+        found |= dict.fromkeys(sorted(backup.holds & lacking - found.keys()), backup.volume)
+    return found
+
+
+def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
+    """Name the newest backup for each reason, and count the others."""
+    volumes = defaultdict[str, list[str]](list)
+    for listed, reason in unfit.items():
+        volumes[reason].append(listed.volume)
+    return [
+        f"{newest}, because {reason}" + (f" (likewise {len(others)} more)" if others else "")
+        for reason, (newest, *others) in list(volumes.items())[:BACKUPS_READ]
+    ]
+
+
+async def _is_in_dead_node(inquiry: Inquiry, guest: StoredGuest, name: str) -> bool:
+    storage = inquiry.storages.get(name)
+    if storage is None or storage.disable or guest.node in inquiry.view.online:
+        return False
+    is_kept = inquiry.saved_place(backups_in(name), guest.node) is Place.DATA_DISK
+    return is_kept and await is_local(inquiry, guest, storage)
+
+
+async def _obstacle(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    storage = inquiry.storages[listed.volume.partition(":")[0]]
+    if not inquiry.is_rescue and listed.node not in ("", guest.node):
+        return f"Only {listed.node} has it. `provd host rescue {inquiry.node.lower()}` restores it there."
+    if not inquiry.is_rescue and not storage.is_on(guest.node):
+        return f"To restore it, make the storage {storage.storage} available on {guest.node}."
+    rules = await inquiry.witnesses.ask(inquiry.view.online, backups.read_id_rules)
+    if isinstance(rules, NoAnswer):
+        return f"provd could not read the options of the datacenter ({rules.reason})."
+    return backups.why_id_is_refused(rules, guest.vmid)

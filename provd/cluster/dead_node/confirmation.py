@@ -1,0 +1,62 @@
+"""Decides whether the owner's confirmation that a node is off still counts.
+
+Any sign of life ends it for the rest of the operation: the node has started its guests then, and may only be
+cut off now.
+"""
+
+from datetime import timedelta
+from functools import partial
+
+from provd.cluster.dead_node.heartbeat import read_heartbeat_age
+from provd.domain.baremetal.power import PowerState
+from provd.domain.operations import Operation
+from provd.operations.context import Context
+from provd.store.cluster import signs_of_life
+from provd.store.database import now
+
+RESUMES_WITHIN = timedelta(hours=12)
+CLOCK_SKEW_SECONDS = 10
+"""How far the clocks of two nodes may differ."""
+
+
+def is_recent(operation: Operation) -> bool:
+    """Whether an operation that resumes may still rely on the confirmation that it began with."""
+    return not _is_clock_set_back(operation) and now() - operation.started_at < RESUMES_WITHIN
+
+
+def _is_clock_set_back(operation: Operation) -> bool:
+    return now() < operation.started_at - timedelta(seconds=CLOCK_SKEW_SECONDS)
+
+
+async def record_sign_of_life(context: Context) -> None:
+    if not await _is_recorded(context):
+        record = signs_of_life.new_record(context.operation)
+        await context.fleet.change(lambda change: change.note(record))
+
+
+async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
+    """Return why the node no longer counts as off, or an empty string. Raises `ClusterFailed`."""
+    reason = f"{context.node} has run since this operation began, and may still run guests."
+    if not await _is_recorded(context):
+        if _is_clock_set_back(context.operation):
+            reason = f"The clock was set back, so provd cannot tell whether {context.node} has stayed off."
+        elif has_cluster and await _has_new_heartbeat(context):
+            await record_sign_of_life(context)
+        else:
+            return ""
+    power, _ = await context.services.old_machines.power_of(context.host)
+    return "" if power is PowerState.OFF else reason
+
+
+async def _is_recorded(context: Context) -> bool:
+    await context.fleet.write_pending()
+    return context.fleet.store.read(lambda db: signs_of_life.is_recorded(db, context.operation))
+
+
+async def _has_new_heartbeat(context: Context) -> bool:
+    """Whether the cluster has seen the node during the operation, perhaps while provd was stopped."""
+    seconds = (now() - context.operation.started_at).total_seconds() - CLOCK_SKEW_SECONDS
+    if seconds <= 0:
+        return False
+    age = await read_heartbeat_age(partial(context.services.admin.run, avoid=context.node), context.node)
+    return age is not None and age < seconds

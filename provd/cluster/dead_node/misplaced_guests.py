@@ -1,0 +1,46 @@
+"""The way on for a guest that HA has moved to a node without its disks."""
+
+import shlex
+
+from attrs import evolve
+
+from provd.domain.guests.recovery_options import GuestFate, Place
+from provd.proxmox.read.guests import StoredGuest
+from provd.proxmox.read.probe import ClusterView
+
+
+def with_way_home(found: GuestFate, stored: StoredGuest, home: str, view: ClusterView) -> GuestFate:
+    if home not in view.online or not _needs_home(found, view):
+        return found
+    if view.jobs is None:
+        unread = "provd could not read the replication jobs. Check again when `pvesr list` works."
+        return evolve(found, message=f"{found.message} {unread}")
+    vmid, jobs = stored.vmid, view.jobs_of(stored.vmid)
+    # A job turns around when its guest moves, and would overwrite what the other node has.
+    commands = [["pvesr", "disable", one.id] for one in jobs]
+    if (service := view.service(vmid)) is not None:
+        # HA only follows the file of a service that is stopped (pve-ha-manager, Manager.pm).
+        commands.append(["ha-manager", "set", service.sid, "--state", "disabled"])
+    line = " && ".join(
+        map(shlex.join, [*commands, ["mv", stored.file_on(stored.node), stored.file_on(home)]])
+    )
+    advice = (
+        f"If it has run on no other node since {home} failed, run `{line}` on {home}, and check again. "
+        "That brings its configuration back, and changes no disk. It stays off until you start it."
+    )
+    later = " Enable its replication again when you have checked its data." if jobs else ""
+    return evolve(found, message=f"{found.message} {advice}{later}")
+
+
+def _needs_home(found: GuestFate, view: ClusterView) -> bool:
+    """Its old node can also have a backup or a storage that the other one lacks."""
+    guest = found.guest
+    places = {one.place for one in guest.volumes if not (one.is_path and one.is_found)}
+    if not (guest.has_moved and guest.is_node_online) or guest.runs or guest.is_unfinished or guest.is_whole:
+        return False
+    if Place.UNREACHABLE in places:
+        return False
+    if Place.PRESENT in places:  # Replication can leave a disk out.
+        is_replicated = guest.vmid in view.paused or any(job.is_active for job in view.jobs_of(guest.vmid))
+        return Place.DATA_DISK in places and is_replicated
+    return Place.DATA_DISK in places or (bool(guest.ha_state) and not (found.backup or found.replica))

@@ -1,0 +1,75 @@
+"""What all questions about the guests of one dead member have in common."""
+
+from collections.abc import Collection, Mapping, Sequence
+from functools import cached_property
+
+from attrs import Factory, frozen
+
+from provd.cluster.dead_node.disks import DeadNode
+from provd.cluster.dead_node.lost_storages import Outage
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import Location, locate
+from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.recovery_options import Place
+from provd.proxmox.read import backups
+from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.probe import ClusterView, NoAnswer, Witnesses
+
+LISTED_TOGETHER = 100
+"""One command lists the backups of so many guests, because its output has a limit."""
+
+
+@frozen(kw_only=True, eq=False)
+class Inquiry:
+    witnesses: Witnesses
+    view: ClusterView
+    node: str
+    dead: DeadNode
+    """What is known about the old system of `node`. It only counts while that is offline."""
+    storages: Mapping[str, StorageDefinition]
+    vmids: tuple[int, ...]
+    servers: Servers
+    down: Collection[int]
+    """The guests that are known not to run."""
+    is_rescue: bool = False
+    """The guests may come up on any member that runs."""
+    opened: dict[backups.ListedBackup, backups.BackupContent] = Factory(dict)
+
+    @cached_property
+    def outage(self) -> Outage:
+        return Outage(self.servers, self.down, self.layout)
+
+    @cached_property
+    def layout(self) -> ClusterLayout:
+        members = self.view.cluster.nodes if self.view.cluster else ()
+        return self.dead.in_cluster(self.node, self.storages, self.servers, members)
+
+    def locate(self, volume: str, node: str) -> Location:
+        """Return where a volume, a storage or a path of this node is, according to provd's records."""
+        return locate(volume, node, self.layout)
+
+    def saved_place(self, volume: str, home: str) -> Place:
+        """Return what the saved settings tell about a volume, storage or path. They know no other home."""
+        return self.dead.place_of(self.locate(volume, home), home) if home == self.node else Place.UNKNOWN
+
+    def has_died(self, place: str, node: str) -> bool:
+        """Whether the server of a storage, a volume or a path is known not to answer."""
+        return self.is_served_by_dead(place, node) or bool(self.outage.why_dead(place, node))
+
+    async def backups_on(
+        self, storage: str, nodes: Sequence[str], guest: StoredGuest
+    ) -> Sequence[backups.ListedBackup] | NoAnswer:
+        start = self.vmids.index(guest.vmid) // LISTED_TOGETHER * LISTED_TOGETHER
+        vmids = self.vmids[start : start + LISTED_TOGETHER]
+        if isinstance(
+            listed := await self.witnesses.ask(nodes, backups.read_backups, storage, vmids), NoAnswer
+        ):
+            return listed
+        return [one for one in listed if one.vmid == guest.vmid and one.kind == guest.kind]
+
+    def is_served_by_dead(self, place: str, *nodes: str) -> bool:
+        """Whether the dead node serves a storage or path to one of these nodes, or without nodes to any."""
+        if self.node in self.view.online:
+            return False
+        seen_from = nodes or (self.node, *self.view.online)
+        return any(self.locate(place, node).is_exported_by(self.node) for node in seen_from)

@@ -1,0 +1,157 @@
+"""The guests that cannot move, and are shut down for a restart of their member.
+
+HA would stop its services hard after a while, or try to migrate them for ever. So it ignores them meanwhile.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.drain import steps
+from provd.cluster.guests import autostart
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, Incomplete
+from provd.domain.text.wording import duration
+from provd.operations.context import Context, restart_of
+from provd.operations.step import Step, Undo
+from provd.proxmox.commands.leave import ignore_command, manage_command
+from provd.store import unfinished_steps
+from provd.system.polling import Pauses
+
+POLL_SECONDS = 2.0
+
+
+def _owed(context: Context, step: Step) -> Sequence[str]:
+    return context.fleet.store.read(lambda db: unfinished_steps.owed_guests(db, context.host_id, step.name))
+
+
+def owed_starts(context: Context) -> frozenset[int]:
+    return frozenset(map(int, _owed(context, START_AGAIN)))
+
+
+async def _owe_only(context: Context, vmids: frozenset[int]) -> None:
+    await context.fleet.change(
+        lambda change: unfinished_steps.owe_only(change.db, context.host_id, START_AGAIN.name, vmids)
+    )
+
+
+async def _left_off(context: Context) -> frozenset[int]:
+    """By an earlier operation. A guest that has run since is the owner's business again."""
+    owed = owed_starts(context)
+    return owed and owed - (await restart_of(context).progress()).started
+
+
+async def owe_start(context: Context, vmids: frozenset[int]) -> frozenset[int]:
+    """Returns them with those that an earlier attempt has left off."""
+    await _owe_only(context, owed := vmids | await _left_off(context))
+    return owed
+
+
+async def _leave_ha(context: Context) -> str:
+    staying = {one.vmid for one in await context.services.gate.guests_to_shut_down(context)}
+    services = await context.services.admin.services_on(context.node, None)
+    return await take_from_ha(context, [one.sid for one in services if one.vmid in staying and not one.stays])
+
+
+async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
+    if sids:
+        await context.fleet.change(
+            lambda change: unfinished_steps.owe_guests(change.db, context.host_id, RETURN_TO_HA.name, sids)
+        )
+    for sid in (owed := _owed(context, RETURN_TO_HA)):
+        await context.services.admin.run(ignore_command(sid))
+    return ", ".join(owed) or "HA manages none of them"
+
+
+async def _running(context: Context) -> frozenset[int]:
+    """The list of the cluster is some seconds old, so the member speaks for its own guests."""
+    listed = await context.services.admin.guests(None, avoid=context.witness)
+    elsewhere = {one.vmid for one in listed if one.node != context.node and one.status != "stopped"}
+    return await restart_of(context).running_guests() | elsewhere
+
+
+async def _return_to_ha(context: Context) -> str:
+    if not (sids := _owed(context, RETURN_TO_HA)):
+        return "there are none"
+    try:
+        if context.owes(steps.END_MAINTENANCE.name) or not await steps.has_left_maintenance(context):
+            raise ClusterFailed(f"{context.node} is still in HA maintenance")
+        if context.owes(unfinished_steps.BRING_BACK):
+            raise ClusterFailed("its guests are not all back")
+        if (await restart_of(context).progress()).is_busy:  # HA would stop them hard.
+            raise ClusterFailed(f"{context.node} still shuts its guests down, or starts them")
+        wanted = await _running(context) | await _left_off(context)
+        for one in await context.services.admin.services(None):  # The owner may have changed or removed one.
+            if one.sid in sids and one.state in ("ignored", "ignore"):
+                await context.services.admin.run(manage_command(one.sid, started=one.vmid in wanted))
+    except ClusterFailed as exc:
+        raise context.incomplete(Event.UPDATE_NOTE, f"HA still ignores {', '.join(sids)}: {exc}") from exc
+    return ", ".join(sids)
+
+
+async def _undo_leave(context: Context) -> None:
+    is_early = context.owes(steps.END_MAINTENANCE.name) or context.owes(unfinished_steps.BRING_BACK)
+    if context.owes(RETURN_TO_HA.name) and not is_early:
+        with suppress(Incomplete):  # The leftover stays.
+            await _return_to_ha(context)
+            await context.resolve(RETURN_TO_HA.name)
+
+
+def _leave_on_cancel(context: Context) -> Iterator[str]:
+    if sids := ", ".join(_owed(context, RETURN_TO_HA)):
+        yield f"HA manages {sids} again once the maintenance of {context.node} has ended."
+
+
+async def _start_again(context: Context) -> str:
+    if not (wanted := owed_starts(context)):
+        return "none was shut down"
+    problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
+    with trio.move_on_after(autostart.START_SECONDS):
+        try:
+            problems = await _start(context, wanted)
+        except ClusterFailed as exc:
+            problems = [f"provd could not start its guests: {exc}"]
+    if problems:
+        raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
+    names = ", ".join(map(str, sorted(wanted)))
+    await context.report(Event.GUEST_STARTED, f"the guests that were shut down have started again: {names}")
+    return names
+
+
+async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
+    """The member starts them by itself. provd tries those again that have failed."""
+    restart, pauses, has_waited = restart_of(context), Pauses(POLL_SECONDS), False
+    while (progress := await restart.progress()).starts_guests or progress.is_busy:
+        if not has_waited:
+            await context.report(
+                Event.OPERATION_WAITS, f"waiting until {context.node} has started its guests"
+            )
+        has_waited = True
+        await pauses.wait()
+    if not context.has_done("restart_member"):
+        wanted = await _left_off(context)
+    listed = await context.services.admin.guests(None, avoid=context.witness)
+    here = wanted & {one.vmid for one in listed if one.node == context.node}
+    said: Mapping[int, str] = {}
+    if off := here - await restart.running_guests():
+        patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
+        said = await patient.start_guests(off)
+        off -= await restart.running_guests()
+    await _owe_only(context, off)
+    return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in sorted(off)]
+
+
+LEAVE_HA = Step(
+    name="leave_ha",
+    title="Take the guests that cannot migrate from HA",
+    do=_leave_ha,
+    undo=Undo(_undo_leave, 40),
+    on_cancel=_leave_on_cancel,
+)
+START_AGAIN = Step(
+    name=unfinished_steps.START_AGAIN, title="Start the guests that were shut down", do=_start_again
+)
+RETURN_TO_HA = Step(name=unfinished_steps.RETURN_TO_HA, title="Give its guests back to HA", do=_return_to_ha)

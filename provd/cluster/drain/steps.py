@@ -1,0 +1,156 @@
+"""Empties a member, and brings its guests back."""
+
+from collections.abc import Iterator
+from functools import partial
+
+from attrs import evolve
+
+from provd.cluster.drain.migrate import GuestMigration
+from provd.cluster.drain.version_lag import too_old_for
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import ClusterFailed
+from provd.domain.operations import Guests
+from provd.operations.context import Context
+from provd.operations.step import Situation, Step, Undo
+from provd.recovery.failback.rename_volumes import make_way_back
+from provd.store import unfinished_steps
+
+
+def _drains(it: Situation) -> bool:
+    return it.is_member and it.options.drain
+
+
+def _moves(it: Situation) -> bool:
+    return _drains(it) and it.options.guests is not Guests.STAY
+
+
+async def _start_maintenance(context: Context) -> None:
+    await context.services.gate.wait_for_tasks(context)
+    await context.services.gate.require_safe_drain(context)
+    if not context.owes(END_MAINTENANCE.name):
+        services = await context.services.admin.services_on(context.node, context.password)
+        moving = ", ".join(service.sid for service in services if not service.stays)
+        effect = f", so HA keeps {moving} on other nodes" if moving else ""
+        await context.owe(END_MAINTENANCE.name, f"It is in {'HA ' * bool(moving)}maintenance{effect}.")
+    await context.services.leave.drain(context)
+
+
+async def _concerns_ha(context: Context) -> bool:
+    """Whether HA may know of the maintenance. With services, the request can still be in its queue."""
+    admin, node, password = context.services.admin, context.node, context.password
+    try:
+        return await admin.uses_ha(password, avoid=node) or await admin.is_in_maintenance(node, password)
+    except ClusterFailed:
+        return True
+
+
+async def _end_maintenance(context: Context) -> None:
+    """HA maintenance outlives a restart (pve-docs, ha-manager.adoc), and a rebuild under one name."""
+    node = context.node
+    if not await _concerns_ha(context):
+        await context.report(Event.MAINTENANCE_ENDED, f"the maintenance of {node} has ended")
+        return
+    try:
+        await context.services.gate.require_safe_return(context)
+    except ClusterFailed as exc:
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, f"{node} stays in HA maintenance: {exc}") from exc
+    try:
+        await context.services.admin.set_maintenance(node, on=False)
+    except ClusterFailed as exc:
+        command = f"ha-manager crm-command node-maintenance disable {node}"
+        message = f"{node} is still in HA maintenance ({exc}): run `{command}`"
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, message) from exc
+    await context.report(Event.MAINTENANCE_ENDED, f"HA maintenance of {node} has ended")
+
+
+async def _objection(context: Context, guest: Guest) -> str:
+    return await too_old_for(context, guest) or await make_way_back(context, guest)
+
+
+async def _end_maintenance_if_fit(context: Context) -> None:
+    try:
+        await GuestMigration(context.services.admin).require_fit_for_ha(context, partial(_objection, context))
+    except ClusterFailed as exc:
+        message = f"{context.node} stays in HA maintenance: {exc.reason.cause}"
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, message) from exc
+    await _end_maintenance(context)
+
+
+async def has_left_maintenance(context: Context) -> bool:
+    """It waits for that. The only member of a cluster is never put there. Raises `ClusterFailed`."""
+    return not context.witness or await GuestMigration(context.services.admin).maintenance_ends(context)
+
+
+async def _end_maintenance_and_wait(context: Context) -> str:
+    migration = GuestMigration(context.services.admin)
+    try:
+        expected = await context.services.admin.displaced_from(context.node, context.password)
+    except ClusterFailed:
+        expected = frozenset()  # The next call reports it.
+    await _end_maintenance_if_fit(context)
+    if not (away := await migration.wait_for_ha(context, expected)):
+        return ""
+    names = ", ".join(map(str, sorted(away)))
+    message = f"HA leaves these guests on other nodes, for example because of a rule: {names}"
+    await context.report(Event.GUEST_STAYS, message, Level.WARNING)
+    return message
+
+
+async def _undo_maintenance(context: Context) -> None:
+    """HA accepts no command for a node that has left."""
+    if context.owes(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
+        await _end_maintenance(context)
+        await context.resolve(END_MAINTENANCE.name)
+
+
+def _maintenance_on_cancel(context: Context) -> Iterator[str]:
+    if context.has_left:
+        yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
+    else:
+        yield f"provd ends the HA maintenance of {context.node}: HA may migrate services back to it."
+
+
+async def _move(context: Context) -> None:
+    context = await context.with_password()
+    await GuestMigration(context.services.admin).move_away(
+        context, partial(context.services.gate.next_moves, context)
+    )
+
+
+def _guests_on_cancel(context: Context) -> Iterator[str]:
+    for one in context.fleet.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
+        if one.step == RETURN_GUESTS.name:
+            yield f"{one.message} They stay there until you repair or rebuild {context.node}."
+
+
+async def _return(context: Context) -> None:
+    await GuestMigration(context.services.admin).move_back(context, partial(_objection, context))
+
+
+START_MAINTENANCE = Step(
+    name="start_maintenance",
+    title="Start HA maintenance",
+    do=_start_maintenance,
+    when=_drains,
+    undo=Undo(_undo_maintenance, 15),
+    on_cancel=_maintenance_on_cancel,
+)
+MOVE_GUESTS = Step(
+    name="move_guests", title="Migrate its guests away", do=_move, when=_moves, on_cancel=_guests_on_cancel
+)
+END_MAINTENANCE = Step(
+    name="end_maintenance",
+    title="End HA maintenance",
+    do=_end_maintenance_if_fit,
+    keeps_login=True,
+    when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
+)
+END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
+RETURN_GUESTS = Step(
+    name=unfinished_steps.RETURN_GUESTS,
+    title="Migrate its guests back",
+    do=_return,
+    keeps_login=True,
+    when=lambda it: it.joins and (_moves(it) or unfinished_steps.RETURN_GUESTS in it.owed),
+)

@@ -1,0 +1,209 @@
+"""Shuts the guests down that sit out, backs them up, and verifies that before their node leaves."""
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from hashlib import sha256
+
+from attrs import evolve
+
+from provd.cluster.drain import shutdown
+from provd.cluster.final_backup import commands
+from provd.cluster.guests import temporary_options
+from provd.cluster.guests.recheck import run_on_member
+from provd.cluster.guests.stalls import reporting_stall
+from provd.cluster.guests.transfer_progress import BACKUP_PROBE
+from provd.domain.activity import Event, Level
+from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
+from provd.domain.guests.final_backup import SitOut, Sitter, backups_that_stay
+from provd.domain.hosts import OperationId
+from provd.operations.context import Context
+from provd.operations.step import Situation, Step, Undo
+from provd.proxmox.read import guests as remains
+from provd.proxmox.read import resources
+from provd.proxmox.read.guests import Run, StoredGuest
+from provd.store import operations
+from provd.store.guests import final_backup
+
+
+def is_planned(it: Situation) -> bool:
+    return it.options.safeguards.sit_out is not None
+
+
+def recorded(context: Context) -> Mapping[int, Sitter]:
+    return context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+
+
+def _plan(context: Context) -> SitOut:
+    return context.safeguards.sit_out or SitOut()
+
+
+async def _set_aside(context: Context) -> str:
+    """HA would also recover a stopped service of a node that is gone, and leave its disks behind."""
+    vmids = {one.vmid for one in _plan(context).guests or ()}
+    found = await context.services.admin.services_on(context.node, None)
+    sids = [one.sid for one in found if one.vmid in vmids and one.state not in ("disabled", "ignored")]
+    return await shutdown.take_from_ha(context, sids)
+
+
+async def _back_up_all(context: Context) -> str:
+    """One after the other, so that a failure comes early and the servers run as long as possible."""
+    for one in _plan(context).guests or ():
+        if one.vmid not in recorded(context):
+            await context.services.gate.wait_for_tasks(context)
+        try:
+            await _back_up(context, _continued(context, one))
+        except (ClusterFailed, SshFailed) as exc:
+            raise _stays(context, one, exc) from exc
+    return ", ".join(one.backup for one in recorded(context).values() if one.backup) or "none needs a backup"
+
+
+def _continued(context: Context, planned: Sitter) -> Sitter:
+    """After a failed installation, its earlier backup is all that is left of it."""
+    if (old := recorded(context).get(planned.vmid)) is None:
+        return evolve(planned, since=context.run_name)
+    return evolve(
+        planned,
+        since=old.since,
+        ran=old.ran,
+        backup=old.backup,
+        backed_up_in=old.backed_up_in,
+        last_start=old.last_start,
+    )
+
+
+async def _back_up(context: Context, sitter: Sitter) -> None:
+    plan = _plan(context)
+    runs = await remains.is_running(context.ask, sitter.kind, sitter.vmid)
+    await _save(context, sitter := evolve(sitter, ran=True, backup="") if runs else sitter)
+    if runs:
+        await context.report(Event.GUEST_STAYS, f"guest {sitter.label} shuts down until its node is back")
+    await commands.shut_down(context.run, sitter)
+    await temporary_options.undo(context.fleet, context.services.admin, sitter.vmid)
+    guest = await _as_checked(context, sitter)
+    if not sitter.erased:
+        return
+    last_start = await commands.read_last_start(context.ask, guest)
+    if (
+        sitter.backup
+        and last_start in ("", sitter.last_start)
+        and not await _can_renew(context, sitter, guest)
+    ):
+        return
+    await _save(context, evolve(sitter, backup=""))
+    await context.report(Event.OPERATION_WAITS, f"backing up guest {sitter.label} to {plan.storage}")
+    attempt = sha256(f"{context.run_name} {last_start}".encode()).hexdigest()[:16]
+    await temporary_options.record(context, guest.vmid, commands.options_for(guest, sitter.erased))
+    async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of guest {sitter.label}"):
+        volume = await commands.back_up(context.run, guest, sitter.erased, plan.storage, attempt)
+    await temporary_options.undo(context.fleet, context.services.admin, guest.vmid)
+    await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
+    await commands.require_complete(_reader(context), guest, sitter.erased, volume)
+    await commands.read_through(_reader(context), volume)
+    try:
+        await commands.protect(context.ask, context.node, volume)
+    except ClusterFailed as exc:
+        await context.report(
+            Event.GUEST_STAYS, f"{volume} is not protected from pruning: {exc}", Level.WARNING
+        )
+    await _save(context, evolve(sitter, backup=volume, backed_up_in=context.run_name, last_start=last_start))
+
+
+async def _can_renew(context: Context, sitter: Sitter, guest: StoredGuest) -> bool:
+    """Since an earlier operation, its volumes can have changed without a start that the node still lists."""
+    if sitter.backed_up_in == context.run_name:
+        return False
+    erased = [one for one in guest.disks if one.key in sitter.erased]
+    return all([one.name in await _volumes(context, sitter, one.storage) for one in erased])
+
+
+async def _volumes(context: Context, sitter: Sitter, storage: str) -> frozenset[str]:
+    """A failed installation can lack the whole storage. Any other failure says nothing about its volumes."""
+    try:
+        return await remains.read_volumes(context.ask, storage)
+    except ClusterFailed as exc:
+        failure = exc
+    first = OperationId(int((sitter.backed_up_in or sitter.since).partition("-")[0]))
+    if context.fleet.store.read(lambda db: operations.has_installed_since(db, context.host_id, first)):
+        try:
+            await resources.read_room(context.ask, storage)
+        except resources.Inactive:
+            return frozenset()
+    raise ClusterFailed(f"{storage} does not list its volumes ({failure})") from failure
+
+
+def _reader(context: Context) -> Run:
+    return partial(run_on_member, context, _plan(context).reader)
+
+
+async def _save(context: Context, sitter: Sitter) -> None:
+    await context.fleet.change(lambda change: final_backup.put(change.db, context.host_id, sitter))
+
+
+async def _as_checked(context: Context, sitter: Sitter) -> StoredGuest:
+    found = await remains.read_guests(context.ask, "", [sitter.vmid])
+    if [one.node for one in found] != [context.node]:
+        raise ClusterFailed(f"it is no longer on {context.node}")
+    if changed := sorted({*found[0].config.belongings} ^ {*sitter.uses}):
+        raise ClusterFailed(f"this has changed since the checks: {', '.join(changed)}")
+    return found[0]
+
+
+async def look_again(context: Context, *, opens_backups: bool = True) -> None:
+    """At the gate, when all servers among its guests are off. Raises `CannotInstall`.
+
+    provd can stop after the gate, so the step that takes the node away looks at the guests once more.
+    """
+    for planned in _plan(context).guests or ():
+        one = recorded(context).get(planned.vmid, planned)
+        try:
+            guest = await _as_checked(context, one)
+            if not one.erased:
+                continue
+            if opens_backups:
+                await commands.require_complete(_reader(context), guest, one.erased, one.backup)
+            has_started = await commands.read_last_start(context.ask, guest) not in ("", one.last_start)
+            if has_started or await remains.is_running(context.ask, one.kind, one.vmid):
+                raise ClusterFailed("it was started after its backup")
+        except (ClusterFailed, SshFailed) as exc:
+            raise _stays(context, one, exc) from exc
+
+
+def _stays(context: Context, sitter: Sitter, exc: Exception) -> CannotInstall:
+    return CannotInstall(
+        f"Nothing was erased, and {context.node} stays in the cluster. Guest {sitter.label}: {exc}",
+        advice=["Remove the cause, or choose another storage for the backups. Then start again."],
+    )
+
+
+async def _start_again(context: Context) -> str | None:
+    """The node goes on with it if provd stops waiting. Once it has left, the leftover stays."""
+    guests = recorded(context)
+    if not guests or not await context.services.leave.is_listed(context):
+        return None
+    failed = await commands.resume(context.run, guests.values(), starts=True)
+    back = {one.vmid for one in guests.values() if one.ran or one.since == context.run_name}
+    if note := backups_that_stay(guests[vmid] for vmid in sorted(back - failed.keys())):
+        await context.report(Event.CLUSTER_UNDO, note)
+    await context.fleet.change(lambda it: final_backup.remove(it.db, context.host_id, back - failed.keys()))
+    for vmid in sorted(guests.keys() - failed.keys()):
+        await temporary_options.undo(context.fleet, context.services.admin, vmid)
+    return "; ".join(f"guest {vmid} did not start: {why}" for vmid, why in failed.items())
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if names := ", ".join(one.label for one in recorded(context).values()):
+        if context.has_left:
+            yield f"These guests stay off until a retry, rebuild or replacement brings them back: {names}."
+        else:
+            yield f"provd ends a running backup, and starts these guests again if they ran: {names}."
+
+
+SET_ASIDE = evolve(shutdown.LEAVE_HA, do=_set_aside, when=is_planned)
+BACK_UP_GUESTS = Step(
+    name="back_up_guests",
+    title="Shut down and back up the guests that stay",
+    do=_back_up_all,
+    when=is_planned,
+    undo=Undo(_start_again, 70),
+    on_cancel=_on_cancel,
+)

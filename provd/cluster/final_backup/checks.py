@@ -1,0 +1,172 @@
+"""The conditions for guests that sit out. After the start, the steps verify the backups themselves."""
+
+from collections.abc import Iterator
+
+from provd.cluster.drain.placement import Way
+from provd.cluster.drain.plan import plan_guests
+from provd.cluster.final_backup.plan import BackupPlan
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.replication import jobs_of
+from provd.domain.checks import Check, blocked, impossible, waiting, warning
+from provd.domain.cluster.cluster import Guest
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed, size
+from provd.proxmox.read.backups import why_id_is_refused
+from provd.proxmox.read.guest_config import is_true
+
+NAME, LEFT_OUT = "final backup", "not in a backup"
+_OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
+"""The volume groups and datasets that a new system has. A directory needs none."""
+
+
+def final_backup(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    if absence.sitters is None and _is_unread(absence, facts):
+        message = f"provd could not read all guests of {facts.name}, so it cannot back them up."
+        advice = "Make sure that it runs, and that provd can log in to it: `provd cluster check`."
+        return impossible(NAME, message, advice=advice)
+    if (plan := BackupPlan.of(absence, facts)) is None:
+        return _still_off(absence, facts) if absence.is_due and absence.sit_out else None
+    if found := [*_obstacles(plan), *(_backup_obstacles(plan) if plan.backed_up else ())]:
+        messages, advice = (
+            " ".join(dict.fromkeys(filter(None, texts))) for texts in zip(*found, strict=True)
+        )
+        return impossible(NAME, messages, advice=advice)
+    names = listed([one.label for one in plan.guests.sitting_out], 20)
+    sentences = [f"These guests are off until {facts.name} is back: {names}."]
+    if plan.backed_up:
+        volumes = [f"{it.key} of {one.vmid}" for one in plan.backed_up for it in plan.saved(one)]
+        sentences.append(f"provd backs up {listed(volumes, 20)} to {plan.storage}, and restores that.")
+    else:
+        sentences.append("None of them needs a backup.")
+    evidence = listed([f"{name}: {size(free)} free" for name, free in plan.choices.items()])
+    advice = ""
+    if plan.backed_up and (room := plan.choices[plan.storage]) < plan.size:
+        sentences.append(f"That can need up to {size(plan.size)}, and {plan.storage} has {size(room)} free.")
+        advice = "Make room. If a backup fails, provd starts the guests again and erases nothing."
+    if pools := listed(_erased_pools(plan)):
+        sentences.append(f"The new system lacks {pools}, so the guests that use that stay off at first.")
+        advice += f" Create {pools} again when it is back, and run `provd host repair {facts.name.lower()}`."
+    return warning(NAME, " ".join(sentences), evidence, advice.strip())
+
+
+def _erased_pools(plan: BackupPlan) -> list[str]:
+    used = {volume.storage for one in plan.backed_up for volume in plan.saved(one)}
+    pools = {one.pool for one in plan.places.storages.values() if one.id in used}
+    return sorted(pools.difference(_OF_THE_INSTALLER))
+
+
+def _is_unread(absence: Absence, facts: AbsenceFacts) -> bool:
+    """No override may give up a guest for which the owner has ordered a backup."""
+    if isinstance(facts.survey, str) or (facts.member is not None and not facts.knows_guests):
+        return True
+    plan = plan_guests(absence, facts)
+    return bool(plan.left) or any(one.way is Way.STAYS for one in plan.moves)
+
+
+def _still_off(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """The list of the cluster is some seconds old."""
+    if running := [one.label for one in plan_guests(absence, facts).sitting_out if one.status != "stopped"]:
+        advice = "If they were started after their backup, cancel this operation and start it again."
+        return waiting(NAME, f"These guests are not listed as stopped: {listed(running)}.", advice=advice)
+    return None
+
+
+def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
+    """Each comes with its next step."""
+    if plan.places.absence.keep_entry:
+        yield "A node that keeps its entry could start them after their backup.", "Do not keep the entry."
+    for guest in plan.guests.sitting_out:
+        lock = plan.places.configs[guest.vmid].settings.get("lock", "")
+        if guest.status not in ("running", "stopped") or lock == "suspended":
+            yield f"Guest {guest.label} is paused or hibernated, or its state is unknown.", "Resume it."
+        elif lock:
+            yield f"Guest {guest.label} is locked ({one_line(lock)}).", "Wait for its task, or unlock it."
+
+
+def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
+    facts, rules = plan.places.facts, plan.places.facts.backup_rules
+    if plan.storage not in plan.choices:
+        yield _no_storage(plan)
+    if isinstance(rules, str):
+        yield f"provd could not read the options for backups: {rules}.", "Check again in a minute."
+        return
+    if rules.excludes_paths and any(one.kind == "lxc" for one in plan.backed_up):
+        yield (
+            f"/etc/vzdump.conf of {facts.name} leaves files of containers out of each backup.",
+            "Move `exclude-path` from that file into your backup jobs, or put a # before it.",
+        )
+    owners: dict[str, Guest] = {}
+    for guest in plan.backed_up:
+        if refusal := why_id_is_refused(rules.next_id, guest.vmid):
+            yield f"Guest {guest.label} could not be restored.", refusal
+        for volume in plan.saved(guest):
+            if (other := owners.setdefault(volume.name, guest)) != guest:
+                message = f"Guests {other.label} and {guest.label} would each get a copy of {volume.name}."
+                yield message, "Take it from one of them until they are back."
+
+
+def _no_storage(plan: BackupPlan) -> tuple[str, str]:
+    facts = plan.places.facts
+    reasons = {name: why or facts.backup_room.get(name) for name, why in plan.objections.items()}
+    if plan.storage:
+        why = reasons.get(plan.storage, f"{facts.name} has no such storage for backups")
+        message = f"The backups cannot go to {one_line(plan.storage)}: {why}."
+    else:
+        each = "".join(f" {name}: {why}." for name, why in reasons.items())
+        message = f"No storage can take the backups.{each}"
+    if plan.choices:
+        return message, f"Choose another storage, like `--backup-storage {next(iter(plan.choices))}`."
+    return message, "In Proxmox VE, add a storage for backups on another machine, a data disk or a USB disk."
+
+
+def left_out(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """An override accepts the loss of these things. It gives up no guest."""
+    if (plan := BackupPlan.of(absence, facts)) is None:
+        return None
+    data = [
+        f"{use.key} of {guest.vmid} ({use.name})"
+        for guest in plan.guests.sitting_out
+        for use in plan.lost(guest)
+        if use.is_data and use.key != "vmstate" and all(one.name != use.name for one in plan.saved(guest))
+    ]
+    notes = " ".join(_lesser_losses(plan))
+    messages, advice = [], []
+    if data:
+        messages.append(f"No backup can hold these, and they may be erased: {listed(data, 20)}.")
+        advice.append(
+            "Attach or remove an unused disk. Move a directory to a data disk, and change the guest's path."
+        )
+    if remapped := list(_remapped_volumes(plan)):
+        messages.append(
+            "A backup ignores the option `idmap`, so files in these volumes can lose their owners: "
+            f"{listed(remapped, 20)}."
+        )
+        advice.append("Move a volume with `idmap` to a data disk, or archive its files inside the container.")
+    if messages:
+        return blocked(LEFT_OUT, " ".join([*messages, notes]).rstrip(), advice=" ".join(advice))
+    return warning(LEFT_OUT, notes, advice="Save what you need of that first.") if notes else None
+
+
+def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
+    """Yield the saved volumes with an ID map. Only the start of an unprivileged container applies it."""
+    for guest in plan.backed_up:
+        config = plan.places.configs[guest.vmid]
+        if is_true(config.settings.get("unprivileged")) or "lxc.idmap" in dict(config.raw):
+            keys = (volume.key for volume in plan.saved(guest))
+            yield from (f"{key} of {guest.vmid}" for key in keys if "idmap" in config.options(key))
+
+
+def _lesser_losses(plan: BackupPlan) -> Iterator[str]:
+    lost = [use for one in plan.guests.sitting_out for use in plan.lost(one)]
+    guests = [one for one in plan.backed_up if plan.places.configs[one.vmid].has_snapshots]
+    guests += [use.guest for use in lost if use.key == "vmstate"]
+    if names := list(dict.fromkeys(one.label for one in guests)):
+        yield f"These guests lose the earlier states to which they can be rolled back: {listed(names, 20)}."
+    if images := [f"{use.name} of {use.guest.vmid}" for use in lost if ":iso/" in use.name]:
+        yield f"These CD images do not come back: {listed(images, 20)}."
+    restored = {one.vmid for one in plan.backed_up}
+    if jobs := [job.id for job in jobs_of(plan.places.facts) if job.guest in restored]:
+        yield f"These replication jobs are disabled afterwards, until you set them up again: {listed(jobs)}."
+    storage = plan.places.storages.get(plan.storage)
+    if storage is not None and storage.kind == "pbs" and any(one.kind == "lxc" for one in plan.backed_up):
+        yield f"If a container has a file .pxarexclude, its backup on {storage.id} lacks what that names."

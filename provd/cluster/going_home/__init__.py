@@ -1,1 +1,0 @@
-"""What the return of a rescued guest reads and runs on the nodes."""

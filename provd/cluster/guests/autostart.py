@@ -1,0 +1,200 @@
+"""Starts the guests that have stayed on a rebuilt member and start at boot.
+
+pve-guests.service has run before the join, when the node had no guests.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+import trio
+
+from provd.cluster.drain.migrate import SETTLE_SECONDS
+from provd.cluster.guests import restore_steps
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.cluster import program_of
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.operations import Kind
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.proxmox.read import guests as remains
+from provd.proxmox.read.guests import StoredGuest, absent_command, needed_paths
+from provd.proxmox.ssh.shell import shell
+from provd.store import operations, unfinished_steps
+from provd.store.guests import final_backup
+from provd.system.polling import Pauses
+
+POLL_SECONDS = 2.0
+START_SECONDS = 1800.0
+"""For all guests, with the delays of their start order."""
+LIST_SECONDS = 20.0
+
+_ALL_OWED = "Its guests that start at boot still have to start."
+
+# startall keeps the start order, and succeeds even if a guest does not start.
+_START = """\
+pvesh create "/nodes/$1/startall" --vms "$2" 2>&1
+"""
+_STOPPED = """\
+while [ $# -gt 0 ]; do
+    "$1" status "$2" | grep -q 'status: running' || echo "$2"
+    shift 2
+done
+"""
+
+
+async def owe_start(context: Context) -> None:
+    """Call this at the join, so that the guests are not forgotten if the operation ends early."""
+    if context.owes(START_GUESTS.name):  # That was about the system before this one.
+        await context.resolve(START_GUESTS.name)
+    if not context.plans(START_GUESTS.name) or _is_replaced(context):
+        return
+    try:
+        with trio.fail_after(LIST_SECONDS):
+            guests = await _starting_at_boot(context)
+    except (ClusterFailed, SshFailed, trio.TooSlowError):
+        await context.owe(START_GUESTS.name, _ALL_OWED)
+    else:
+        await _owe(context, (one.vmid for one in guests))
+
+
+async def _owe(context: Context, vmids: Iterable[int]) -> None:
+    if owed := list(vmids):
+        await context.fleet.change(
+            lambda change: unfinished_steps.owe_only(change.db, context.host_id, START_GUESTS.name, owed)
+        )
+
+
+def _owed(context: Context) -> frozenset[int] | None:
+    """None: provd has not listed them."""
+    owed = context.fleet.store.read(
+        lambda db: unfinished_steps.owed_guests(db, context.host_id, START_GUESTS.name)
+    )
+    return frozenset(map(int, owed)) or None
+
+
+async def _start(context: Context) -> str:
+    if _is_replaced(context):
+        return "provd starts no guest after a replacement"
+    problems = [f"its guests did not start within {duration(START_SECONDS)}"]
+    with trio.move_on_after(START_SECONDS):
+        try:
+            started, problems = await _start_ready(context)
+        except ClusterFailed as exc:
+            problems = [f"provd could not start its guests: {exc}"]
+    if problems:
+        raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
+    return f"started {started}" if started else "there are none"
+
+
+def _is_replaced(context: Context) -> bool:
+    """Also a retry restores the snapshot that the replacement has pinned."""
+    snapshot = context.snapshot
+    if snapshot is None or (taken_by := snapshot.operation_id) is None:
+        return False
+    return context.fleet.store.read(lambda db: operations.get(db, taken_by)).kind is Kind.REPLACE
+
+
+async def _start_ready(context: Context) -> tuple[str, list[str]]:
+    """Returns the IDs of the guests that it has started, and a sentence for each other one."""
+    guests = await _wanted(context)
+    if not guests:
+        return "", []
+    await _owe(context, (one.vmid for one in guests))
+    # The members do not change any more, and other hosts must not wait for guests.
+    await context.services.membership_lock.release(context.operation)
+    lacking = await _wait_for_needs(context, guests)
+    problems = {n: f"guest {n} was not started, because {context.node} lacks {lacking[n]}" for n in lacking}
+    if ready := [one for one in guests if one.vmid not in lacking]:
+        problems |= await _start_all(context, ready)
+    started = ", ".join(str(one.vmid) for one in ready if one.vmid not in problems)
+    for vmid in sorted(restore_steps.given_up(context) & problems.keys()):
+        await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
+    await _owe(context, problems)
+    if started:
+        await context.report(Event.GUEST_STARTED, f"started the guests that start at boot: {started}")
+    return started, list(problems.values())
+
+
+async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
+    """Returns a sentence for each guest that did not start."""
+    vmids, problems = [str(one.vmid) for one in guests], {}
+    await context.report(Event.OPERATION_WAITS, f"waiting for these guests to start: {', '.join(vmids)}")
+    done = await context.run(shell(_START, context.node, ",".join(vmids)))
+    for guest in await _stopped(context, guests):
+        said = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
+        why = "".join(said[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
+        problems[guest.vmid] = f"guest {guest.vmid} did not start: {one_line(why)}"
+    return problems
+
+
+async def _starting_at_boot(context: Context) -> Sequence[StoredGuest]:
+    """A guest that has sat out starts only if it ran, and after its restore."""
+    later = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    return [
+        one
+        for one in await remains.read_guests(context.run, context.node)
+        if one.config.settings.get("onboot") == "1"
+        and one.config.settings.get("template") != "1"
+        and one.vmid not in later
+    ]
+
+
+async def _wanted(context: Context) -> Sequence[StoredGuest]:
+    """HA starts its own services. A guest that is no longer owed may be off on purpose."""
+    owed = _owed(context)
+    guests = [one for one in await _starting_at_boot(context) if owed is None or one.vmid in owed]
+    if not guests:
+        return []
+    password = (await context.with_password()).password
+    services = await context.services.admin.services_on(context.node, password)
+    managed = {one.vmid for one in services if one.state != "ignored"}
+    return await _stopped(context, [one for one in guests if one.vmid not in managed])
+
+
+async def _stopped(context: Context, guests: Sequence[StoredGuest]) -> Sequence[StoredGuest]:
+    words = (word for one in guests for word in (program_of(one.kind), str(one.vmid)))
+    stopped = (await remains.output_of(context.run, shell(_STOPPED, *words))).split()
+    return [one for one in guests if str(one.vmid) in stopped]
+
+
+async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
+    """Returns what each guest still lacks. provd does not wait for guests that were given up."""
+    deadline, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(POLL_SECONDS)
+    given_up, reported = restore_steps.given_up(context), ""
+    while True:
+        _, volumes = await restore_steps.read_guests_and_volumes(context)
+        needs = {one.vmid: dict(needed_paths(one)) for one in guests}
+        done = await context.run(absent_command({path for paths in needs.values() for path in paths}))
+        if done.exit_status != 0:
+            raise ClusterFailed(done.last_lines)
+        lacking = {}
+        for guest in guests:
+            names = [one.name for one in restore_steps.missing_disks(guest, volumes)]
+            names += [name for path, name in needs[guest.vmid].items() if path in done.stdout.splitlines()]
+            if names:
+                lacking[guest.vmid] = one_line(" and ".join(names))
+        awaited = "; ".join(f"guest {n} needs {names}" for n, names in lacking.items() if n not in given_up)
+        if not awaited or trio.current_time() >= deadline:
+            return lacking
+        if awaited != reported:
+            await context.report(Event.OPERATION_WAITS, f"waiting, because {awaited}")
+        reported = awaited
+        await pauses.wait()
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.owes(START_GUESTS.name):
+        first = "mark it as ready and " if context.has_temporary_key else ""
+        yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
+
+
+# It precedes the removal of the temporary key, because provd may have no other key for the host.
+START_GUESTS = Step(
+    name=unfinished_steps.START_GUESTS,
+    title="Start the guests that start at boot",
+    do=_start,
+    when=lambda it: it.joins and (it.is_member or it.pinned),
+    keeps_login=True,
+    on_cancel=_on_cancel,
+)

@@ -1,0 +1,22 @@
+"""Holds a restore to the age that the plan of the replacement has shown."""
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.recovery_options import Backup
+from provd.domain.operations import Kind
+from provd.operations.context import Context
+from provd.store.recovery import replace
+
+
+def require_planned_age(context: Context, vmid: int, backup: Backup) -> None:
+    """The owner can order an older one from the list of guests. Raises `ClusterFailed`."""
+    past = context.fleet.store.read(lambda db: replace.current(db, context.host_id))
+    if past is None or context.operation.kind is Kind.GUESTS:
+        return
+    for shown in (one.shown for one in past.restores if one.vmid == vmid and one.shown):
+        # A node in another time zone gives the same backup another time.
+        if backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:
+            raise ClusterFailed(
+                f"the plan had the backup {shown.volume}, but {context.node} can only use the "
+                f"older {backup.volume}. Check the storages with `pvesm status`. Then "
+                f"`provd host guests {context.host.hostname}` offers the newest backup within reach"
+            )

@@ -1,0 +1,77 @@
+"""Waits for HA, and stops and starts the guests that it manages. All functions raise `ClusterFailed`."""
+
+import trio
+
+from provd.cluster.guests.recheck import Looks
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import HaService
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.recovery_options import HA_HAS_GIVEN_UP
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.proxmox.read import guests
+from provd.proxmox.ssh.shell import shell
+from provd.system.polling import Pauses
+
+HA_SECONDS = 300.0
+RECOVERY_SECONDS = 600.0
+"""Once it has quorum, HA waits for the lock of its old master, for the node, and for that node's lock."""
+POLL_SECONDS = 2.0
+
+FROZEN = "freeze"
+"""Its node has announced a restart, or HA is disarmed. HA neither recovers it nor lets it go."""
+
+
+def will_recover(service: HaService | None, node: str) -> bool:
+    return service is not None and service.node == node and service.state not in (*HA_HAS_GIVEN_UP, FROZEN)
+
+
+async def wait_for_recovery(context: Context, vmid: int, deadline: float) -> None:
+    """Until HA has taken the guest from the dead node or has given up, or until that node is back."""
+    admin, pauses = context.services.admin, Pauses(POLL_SECONDS)
+    while trio.current_time() < deadline:
+        if not any(will_recover(one, context.node) for one in await admin.services(None) if one.vmid == vmid):
+            return
+        if (member := (await admin.cluster(None)).node(context.node)) is not None and member.online:
+            return
+        await pauses.wait()
+
+
+async def disable(context: Context, service: HaService | None) -> bool:
+    """Until provd starts it, so that HA does not start or move it meanwhile. False: nothing has changed."""
+    if service is None or service.state == "disabled":
+        return False
+    await context.report(Event.GUEST_STAYS, f"{service.sid} is disabled in HA until it is started")
+    await _set_state(context, service.sid, "disabled")
+    return True
+
+
+async def start(looks: Looks, service: HaService, node: str) -> str:
+    """Returns where it runs, because HA can choose another member."""
+    context = looks.context
+    await context.services.gate.require_safe_start(context, service.vmid, node)
+    if service.state == "error":  # HA leaves this state only through `disabled`.
+        await disable(context, service)
+    await _set_state(context, service.sid, "started")
+    pauses = Pauses(POLL_SECONDS)
+    with trio.move_on_after(HA_SECONDS):  # Proxmox VE 8 shows `started` before the guest runs.
+        while True:
+            for guest in await guests.read_guests(context.services.admin.run, "", [service.vmid]):
+                if await guests.is_running(looks.on(guest.node), guest.kind, guest.vmid):
+                    return guest.node
+            await pauses.wait()
+    raise ClusterFailed(f"HA has not started it within {duration(HA_SECONDS)}")
+
+
+async def _set_state(context: Context, sid: str, state: str) -> None:
+    admin, pauses = context.services.admin, Pauses(POLL_SECONDS)
+    with trio.move_on_after(HA_SECONDS):
+        await admin.run(shell('ha-manager set "$1" --state "$2"', sid, state))
+        while True:
+            now = next((one.state for one in await admin.services(None) if one.sid == sid), "")
+            if now == state:
+                return
+            if now == "error" and state == "started":
+                raise ClusterFailed("HA could not start it. See its task log")
+            await pauses.wait()
+    raise ClusterFailed(f"HA has not {state} it within {duration(HA_SECONDS)}")

@@ -1,0 +1,37 @@
+"""Says what is still disabled for a guest whose order has failed.
+
+provd does not enable its HA service, because HA would start a guest without its disks.
+"""
+
+from collections.abc import Iterator
+
+from provd.cluster.guests.recheck import Looks
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.guest_orders import GuestOrder
+from provd.proxmox.read.probe import ClusterView
+
+
+async def read(looks: Looks, order: GuestOrder) -> list[str]:
+    """Returns sentences without their full stops."""
+    before, context = looks.first.view, looks.context
+    if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):
+        return []
+    try:
+        view = await ClusterView.read(context.services.admin)
+    except ClusterFailed:
+        return ["Its HA service or replication may be disabled: see `ha-manager status` and `pvesr list`"]
+    return list(sentences(view, order, context.node))
+
+
+def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
+    """The command is only safe for a guest that a rescue has left with its old disks."""
+    paused = view.paused[order.vmid].jobs if order.vmid in view.paused else ()
+    disabled = (job for job in view.jobs_of(order.vmid) if job.disabled and not job.removing)
+    if jobs := sorted({job.id for job in paused if not job.stays_removed} | {job.id for job in disabled}):
+        yield f"Its replication ({', '.join(jobs)}) stays paused until it has its disks again"
+    if (service := view.service(order.vmid)) is None or service.state != "disabled":
+        return
+    yield f"{service.sid} stays disabled in HA until provd starts it"
+    if order.target and any((guest.vmid, guest.node) == (order.vmid, home) for guest in view.guests):
+        command = f"ha-manager set {service.sid} --state {'started' if order.starts else 'stopped'}"
+        yield f"If {home} runs again with its old disks and still has this guest, run `{command}`"

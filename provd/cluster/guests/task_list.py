@@ -1,0 +1,105 @@
+"""Keeps the list of a host's guests that need something in step with the cluster."""
+
+from collections.abc import Collection, Sequence
+from functools import partial
+
+from attrs import evolve, frozen
+
+from provd.cluster.dead_node.disks import DeadNode, node_name
+from provd.cluster.dead_node.guests import read_fates
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, NotFound
+from provd.domain.guests.guest_orders import finding_of, is_open
+from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.hosts import Host, HostId
+from provd.host_os.config_backup.read_node import OldSystem
+from provd.proxmox.read.probe import ClusterView, run_on
+from provd.recovery.replace.collect import dead_node
+from provd.store import hosts, operations
+from provd.store.database import Db
+from provd.store.guests import guest_orders
+from provd.store.host_changes import Change, Fleet
+from provd.store.host_os import config_backup
+
+
+def record(
+    change: Change, host_id: HostId, fates: Sequence[GuestFate], *, adds: bool, provisional: bool = False
+) -> None:
+    """Without `adds`, only guests that are on the list count."""
+    for found in fates:
+        vmid = found.guest.vmid
+        task = next(iter(guest_orders.of(change.db, host_id, vmid)), None)
+        if task is not None and not provisional:
+            task = evolve(task, is_provisional=False)
+        is_placeholder = found.guest.is_unfinished and not found.guest.volumes
+        if not is_open(found, task):
+            guest_orders.remove(change.db, host_id, vmid)
+        elif (task is None and adds) or (task is not None and not is_placeholder):
+            guest_orders.put(change.db, host_id, vmid, finding_of(found), change.at, provisional=provisional)
+
+
+def known_guests(db: Db, host_id: HostId) -> Collection[int]:
+    """Those on the list, and those that the host had at its last snapshot."""
+    snapshot = config_backup.pinned(db, host_id) or config_backup.latest(db, host_id)
+    return {*(one.vmid for one in guest_orders.of(db, host_id)), *(snapshot.facts.guests if snapshot else ())}
+
+
+@frozen(eq=False)
+class TaskList:
+    fleet: Fleet
+    old_system: OldSystem
+
+    async def refresh(self, host_id: HostId, *, adds: bool) -> None:
+        """With `adds`, the guests of a member that is offline get on the list.
+
+        Raises `ClusterFailed`, and `Conflict` during an operation.
+        """
+        host, read = self.fleet.host(host_id), self.fleet.store.read
+        last = read(partial(_last_operation, host=host))
+        if not adds and not read(lambda db: guest_orders.of(db, host_id)):
+            return
+        try:
+            view = await ClusterView.read(self.old_system.admin)
+        except ClusterFailed as exc:
+            last_node = f"If no node is left, `provd host replace {host.hostname} --dry-run` lists its guests"
+            raise ClusterFailed(f"{str(exc).removesuffix('.')}. {last_node}") from exc
+        member = view.cluster.node(host.hostname) if view.cluster is not None else None
+        is_offline = member is None or not member.online
+        fates: Sequence[GuestFate] = ()
+        if is_offline or read(lambda db: guest_orders.of(db, host_id)):
+            dead = await dead_node(self.old_system, host, member) if is_offline else DeadNode()
+            fates = await read_fates(
+                partial(run_on, self.old_system.admin),
+                view,
+                member.name if member is not None else node_name(host, dead.settings),
+                read(lambda db: known_guests(db, host_id)),
+                dead=dead,
+            )
+
+        def write(change: Change) -> None:
+            if _last_operation(change.db, host) != last:
+                raise Conflict(f"an operation has changed {host.hostname} meanwhile")
+            guest_orders.drop_settled(change.db, view.guests, view.at)
+            record(change, host_id, fates, adds=adds and is_offline, provisional=True)
+
+        await self.fleet.change(write)
+
+    async def dismiss(self, host_id: HostId, vmid: int, by: str) -> None:
+        """Raises `Conflict` and `NotFound`."""
+
+        def write(change: Change) -> None:
+            host = hosts.get(change.db, host_id)
+            _last_operation(change.db, host)
+            if not guest_orders.remove(change.db, host_id, vmid):
+                raise NotFound(f"guest {vmid} is not on the list of {host.hostname}")
+            message = f"{by} dismissed guest {vmid} from the list of guests that need attention"
+            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
+
+        await self.fleet.change(write)
+
+
+def _last_operation(db: Db, host: Host) -> list[int]:
+    """Raises `Conflict` if it still runs."""
+    if busy := operations.busy(db, host):
+        raise Conflict(busy)
+    return [one.id for one in operations.latest(db, 1, host_id=host.id)]

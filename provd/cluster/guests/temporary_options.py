@@ -1,0 +1,96 @@
+"""Undoes the temporary options of a guest wherever it is, if the script that set them has not done so."""
+
+from collections.abc import Sequence
+from datetime import timedelta
+
+import trio
+
+from provd.cluster.final_backup.commands import read_left_options
+from provd.cluster.guests import move_config
+from provd.domain.activity import Event, NewActivity
+from provd.domain.background_jobs import Duty
+from provd.domain.cluster.temporary_options import UNRECORDED, TemporaryOption
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.context import OperationContext
+from provd.proxmox.read import guests as remains
+from provd.store.background_jobs.deferrals import cluster_excuse
+from provd.store.background_jobs.registry import Assignment
+from provd.store.cluster import temporary_options
+from provd.store.host_changes import Fleet
+
+UNDO_SECONDS = 60.0
+UNDO = Duty(
+    name="temporary_options",
+    done="undone its temporary change of guest {subject}",
+    every=timedelta(minutes=1),
+    overdue_after=timedelta(hours=3),
+    advice="Make sure that the cluster has quorum, and that the guest is not locked.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+
+
+async def record(context: OperationContext, vmid: int, options: Sequence[TemporaryOption]) -> None:
+    """Save the undo. Call it before the command that sets the options."""
+    if options:
+        await context.fleet.change(
+            lambda change: temporary_options.add(change.db, context.host_id, vmid, options)
+        )
+
+
+async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
+    """Give the guest the owner's options again. Raises `ClusterFailed` and `SshFailed`."""
+    if not (options := fleet.store.read(temporary_options.by_guest).get(vmid)):
+        return
+    with trio.move_on_after(UNDO_SECONDS) as waiting:
+        if any(option.key == UNRECORDED for option in options):
+            options = [*await read_left_options(admin.run, vmid), *options]
+        for guest in await remains.read_guests(admin.run, "", [vmid]):
+            if lines := await _undo_in(admin, guest, options):
+                restored = listed([f"{key}: {one_line(value)}" for key, value in lines])
+                message = f"undid a temporary change of guest {vmid}, which has {restored} again"
+                await fleet.note(NewActivity(event=Event.GUEST_MOVES, message=message))
+    if waiting.cancelled_caught:
+        raise ClusterFailed(f"no node has answered, so guest {vmid} may still have {options[0]}")
+    await fleet.change(lambda change: temporary_options.forget(change.db, vmid))
+
+
+async def _undo_in(
+    admin: ClusterAdmin, guest: remains.StoredGuest, options: Sequence[TemporaryOption]
+) -> list[tuple[str, str]]:
+    """Return the lines of the configuration that it has changed."""
+    settings = dict(guest.config.settings)
+    for option in (option for option in options if option.key in settings):
+        settings[option.key] = option.undone_in(settings[option.key])
+    if not (lines := sorted(settings.items() - guest.config.settings.items())):
+        return []
+    node = (await admin.cluster(None)).node(guest.node)
+    if (lock := settings.get("lock")) and node is not None and node.online:
+        raise ClusterFailed(
+            f"guest {guest.vmid} still has {options[0]}, and is locked ({lock}). "
+            f"If no task uses it, run `{guest.program} unlock {guest.vmid}` on {guest.node}"
+        )
+    await admin.run(move_config.set_lines_command(guest, lines))
+    return lines
+
+
+def assignment(fleet: Fleet, admin: ClusterAdmin) -> Assignment:
+    """Return the background job for the options that an operation has left."""
+
+    async def work(guest: str) -> None:
+        await fleet.authority.require()
+        await undo(fleet, admin, int(guest))
+
+    def guests() -> list[str]:
+        return list(map(str, fleet.store.read_cached(temporary_options.by_guest)))
+
+    def excuse(guest: str) -> str:
+        if fleet.store.read(lambda db: temporary_options.is_in_use(db, int(guest))):
+            return "an operation runs on its node"
+        return cluster_excuse(fleet.store, guest)
+
+    return Assignment(UNDO, work, guests, excuse, pause=5)

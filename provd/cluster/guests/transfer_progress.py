@@ -1,0 +1,51 @@
+"""Measures whether a restore or a backup on a node makes progress."""
+
+import re
+from contextlib import suppress
+from importlib.resources import files
+
+import trio
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.ssh.shell import shell
+
+POLL_SECONDS = 60.0
+STALLED_SECONDS = 900.0
+IDLE_BYTES = 16 << 20
+"""A task that hangs still polls QEMU or its server, which moves less than this in `STALLED_SECONDS`."""
+
+_SCRIPT = files(__package__).joinpath("transfer_progress.sh").read_text()
+
+BACKUP_PROBE = shell(_SCRIPT, "/run/provd-backup/lock", "/run/provd-backup")
+
+
+def restore_probe(vmid: int) -> str:
+    return shell(_SCRIPT, f"/var/lock/provd-guest-{vmid}", f"/var/lib/provd-restore/{vmid}")
+
+
+@frozen
+class Progress:
+    moved_bytes: int = 0
+    log_bytes: int = 0
+
+    def differs_from(self, earlier: "Progress") -> bool:
+        return self.log_bytes != earlier.log_bytes or abs(self.moved_bytes - earlier.moved_bytes) > IDLE_BYTES
+
+
+async def read_progress(run: Run, probe: str) -> Progress | None:
+    """Return how far the transfer is, or None if it does not run. Raises `ClusterFailed` and `SshFailed`."""
+    found = re.search(r"(?m)^progress ([0-9]{1,20}) ([0-9]{1,20})$", await output_of(run, probe))
+    return Progress(int(found[1]), int(found[2])) if found else None
+
+
+async def wait_until_stalled(run: Run, probe: str) -> None:
+    """Return after `STALLED_SECONDS` without progress. A node that does not answer shows none."""
+    last = Progress()
+    with trio.move_on_after(STALLED_SECONDS) as timeout:
+        while True:
+            await trio.sleep(POLL_SECONDS)
+            with suppress(ClusterFailed, SshFailed):
+                if (progress := await read_progress(run, probe)) and progress.differs_from(last):
+                    last, timeout.deadline = progress, trio.current_time() + STALLED_SECONDS

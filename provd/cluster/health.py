@@ -1,0 +1,335 @@
+"""What the cluster needs before its members can be rebuilt safely. A pure function of a survey."""
+
+from collections.abc import Iterator, Mapping
+from datetime import datetime, timedelta
+
+from attrs import frozen
+
+from provd.config.provisioning import ProxmoxSection
+from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
+from provd.domain.cluster.quorum import WITHOUT_QDEVICE, after_restart
+from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.domain.health import QDevice, Vote
+from provd.domain.text.wording import listed
+from provd.domain.updates.support import ended_support
+from provd.system.ssh import AuthRefused
+
+EXPIRES_SOON = timedelta(days=28)
+"""When to warn before a certificate ends. Proxmox VE renews its own two weeks before, ACME's a month."""
+
+CONNECT = "Run `provd cluster connect`. It asks for the root password once, and creates token and key."
+
+
+@frozen(kw_only=True)
+class Access:
+    """provd's credentials for the cluster."""
+
+    password: bool
+    token: str = ""
+    """USER@REALM!ID; empty: there is none."""
+    public_key: str
+    """A line for `authorized_keys`; empty: there is no key."""
+    ssh_results: Mapping[str, SshFailed | None] | None = None
+    """By member: the error, if there is one. None: not tried."""
+
+
+def judge(
+    section: ProxmoxSection,
+    access: Access,
+    survey: Survey | None,
+    failure: str,
+    now: datetime,
+    lost: Mapping[str, QDevice] | None = None,
+) -> list[Check]:
+    """`failure` says why there is no survey; empty if provd has no credentials for one.
+
+    `lost` has the nodes that lack the vote of the QDevice.
+    """
+    if section.existing_node is None:
+        return [ok("cluster", "Not used: no cluster is connected.")]
+    return [*judge_access(access), *judge_cluster(section, access, survey, failure, now, lost or {})]
+
+
+def judge_cluster(
+    section: ProxmoxSection,
+    access: Access,
+    survey: Survey | None,
+    failure: str,
+    now: datetime,
+    lost: Mapping[str, QDevice],
+) -> Iterator[Check]:
+    if survey is None:
+        if failure:
+            yield blocked(
+                "cluster",
+                f"The cluster does not respond: {failure}.",
+                advice="Start a node, or correct the settings under proxmox and credentials. To bring back a "
+                "node that is dead or being moved, press “Replace…” on its page, or see "
+                "`provd host sheet HOST`.",
+            )
+        return
+    cluster = survey.cluster
+    if cluster is None:
+        yield blocked(
+            "cluster",
+            f"{survey.asked} is not in a cluster.",
+            advice="Run `pvecm create NAME` there, after which it has to keep its name and address. Or "
+            "remove proxmox.existing_node and join_fingerprint to install hosts without a cluster.",
+        )
+        return
+    yield from judge_quorum(cluster)
+    yield from judge_members(cluster)
+    yield from judge_configured(section, survey, cluster)
+    yield from judge_certificates(survey, now)
+    yield from judge_releases(survey)
+    yield from judge_support(survey, now)
+    yield from judge_ha(survey)
+    yield from [missing_vote(lost)] if lost else judge_qdevice(cluster)
+    yield from judge_unseen(survey, access)
+    yield from judge_ssh(cluster, access)
+
+
+# --- credentials ----------------------------------------------------------------------------------
+
+
+def judge_access(access: Access) -> Iterator[Check]:
+    reads = (
+        "the root password" if access.password else f"the API token {access.token}" if access.token else ""
+    )
+    if reads:
+        yield ok("access", f"provd checks the cluster with {reads}.")
+    else:
+        yield warning(
+            "access",
+            "There is neither an API token nor the root password: provd cannot monitor the cluster, and asks "
+            "for the password at each rebuild.",
+            advice=CONNECT,
+        )
+    if not access.public_key:
+        yield warning(
+            "SSH key",
+            "There is no SSH key: provd cannot put nodes into HA maintenance, stop the old system of a "
+            "rebuilt node from rejoining, or clean up after it.",
+            advice=CONNECT,
+        )
+
+
+def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
+    if denied := sorted(survey.denied):
+        yield warning(
+            "permissions",
+            f"provd has no permission to read: {', '.join(FIELDS[field] for field in denied)}.",
+            survey.unseen[denied[0]],
+            f"On a node, run `pveum acl modify / --tokens '{access.token or 'provd@pve!reads'}' --roles "
+            "PVEAuditor`, and the same with --users for its user.",
+        )
+    for field in sorted(survey.unseen.keys() - survey.denied):
+        yield unknown("cluster data", f"provd could not read: {FIELDS[field]}.", survey.unseen[field])
+
+
+def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
+    if not access.public_key or access.ssh_results is None:
+        return
+    failed = {name: error for name, error in sorted(access.ssh_results.items()) if error}
+    for name, error in failed.items():
+        yield warning("SSH", f"SSH to {name} failed: {error}.", advice=ssh_advice(access, name, error))
+    if working := sorted(access.ssh_results.keys() - failed.keys()):
+        yield ok("SSH", f"SSH works on {', '.join(working)}.")
+    elif failed:
+        yield blocked(
+            "SSH", "SSH works on none of the nodes.", advice=ssh_advice(access, *next(iter(failed.items())))
+        )
+
+
+def ssh_advice(access: Access, name: str, error: SshFailed) -> str:
+    if isinstance(error, AuthRefused):
+        return f"On {name}, add the line `{access.public_key}` to /etc/pve/priv/authorized_keys."
+    if isinstance(error, HostKeyMismatch):
+        return f"If {name} was reinstalled, run `provd cluster forget {name}` to accept its new host key."
+    return f"Check that {name} and its sshd are running, and that its firewall lets provd in."
+
+
+# --- the cluster ----------------------------------------------------------------------------------
+
+
+def judge_quorum(cluster: Cluster) -> Iterator[Check]:
+    spare = cluster.spare_votes()
+    votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
+    lost = "The cluster has no quorum, so its configuration is read-only."
+    if cluster.is_frozen:
+        advice = "Check `systemctl status corosync` on each node. It has probably stopped on one."
+        yield blocked("quorum", lost, advice=advice)
+    elif cluster.has_lowered_votes:
+        advice = f"Start or replace {', '.join(cluster.offline)}. {after_restart(cluster)}"
+        yield blocked("quorum", "The cluster has quorum only with lowered votes.", votes, advice)
+    elif not cluster.quorate or spare < 0:
+        yield blocked(
+            "quorum",
+            lost,
+            votes,
+            "Bring its other nodes back. Use `pvecm expected` only if they are off and stay off: HA may then "
+            "start their guests, and a guest that runs twice destroys its shared disks."
+            + ("" if cluster.qdevice_online else f" {WITHOUT_QDEVICE}."),
+        )
+    elif len(cluster.nodes) == 1:
+        yield warning(
+            "quorum",
+            "The cluster has a single node, which has no quorum while another one joins.",
+            votes,
+            "Do not change this node while another one joins.",
+        )
+    elif spare == 0:
+        yield warning(
+            "quorum",
+            "Quorum holds with no votes to spare.",
+            votes,
+            "Bring offline nodes back, or replace dead ones."
+            if cluster.offline
+            else "Add a vote: another node or a QDevice."
+            if not cluster.qdevice_votes
+            else "Check the QDevice.",
+        )
+    else:
+        yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
+
+
+def judge_members(cluster: Cluster) -> Iterator[Check]:
+    if cluster.is_frozen and len(cluster.nodes) > 1:
+        yield unknown("members", "The node that answered may list others as online that are not.")
+    elif not cluster.offline:
+        yield ok("members", f"All {len(cluster.nodes)} nodes of {cluster.name} are online.")
+    for name in cluster.offline:
+        yield warning(
+            "members",
+            f"{name} is offline.",
+            advice="Start it, unless `provd status` warns against it. If it runs, check its network and "
+            "corosync. If it is dead, run "
+            f"`provd host rescue {name.lower()}` for its guests, then `provd host replace {name.lower()}`.",
+        )
+
+
+def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) -> Iterator[Check]:
+    """Whether the configuration still names a member and its certificate."""
+    address, pinned = str(section.existing_node), section.join_fingerprint
+    served = {each.node: each.fingerprint for each in survey.certificates}
+    node = next((node for node in cluster.nodes if address in addresses(node)), None)
+    if node is None and pinned not in served.values():
+        if any(cluster.node(name) is None for name in survey.expected_back):
+            return  # the configured member may be the one that is being rebuilt
+        yield warning(
+            "proxmox.existing_node",
+            f"{address} does not seem to be in {cluster.name}.",
+            advice="Set it and proxmox.join_fingerprint to a permanent node. Until then, provd uses the "
+            "nodes it remembers.",
+        )
+    elif node is not None and (current := served.get(node.name)) is not None and current != pinned:
+        yield ok(
+            "proxmox.join_fingerprint",
+            f"{node.name} has a new certificate, which the cluster confirms. provd accepts it.",
+            f"configured: {pinned}, current: {current}",
+        )
+
+
+def addresses(node: Node) -> set[str]:
+    return {*node.links.values(), *([str(node.address)] if node.address is not None else [])}
+
+
+def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
+    for each in survey.certificates:
+        if each.not_after is None or each.not_after - now > EXPIRES_SOON:
+            continue
+        expires = "expired" if each.not_after <= now else "expires"
+        yield warning(
+            "certificates",
+            f"The certificate of {each.node} {expires} on {each.not_after:%Y-%m-%d}.",
+            advice=f"On {each.node}, run `pvecm updatecerts --force` and `systemctl restart pveproxy`. "
+            "If it is from ACME or your own, renew it that way.",
+        )
+
+
+def judge_releases(survey: Survey) -> Iterator[Check]:
+    if len(set(survey.releases.values())) > 1:
+        releases = ", ".join(f"{name} {release}" for name, release in sorted(survey.releases.items()))
+        yield warning(
+            "releases",
+            "The nodes run different Proxmox VE releases.",
+            releases,
+            "Upgrade all of them to one release.",
+        )
+
+
+def judge_support(survey: Survey, now: datetime) -> Iterator[Check]:
+    ended = {name: ended_support(release, now) for name, release in sorted(survey.releases.items())}
+    for support in dict.fromkeys(filter(None, ended.values())):
+        names = listed([name for name, one in ended.items() if one == support])
+        yield warning("support", support.message(names), advice=support.advice)
+
+
+def judge_ha(survey: Survey) -> Iterator[Check]:
+    for name in sorted(survey.ha_maintenance or ()):
+        yield warning(
+            "HA",
+            f"{name} is in HA maintenance, which does not end with a restart or rebuild.",
+            advice=f"When it is back, run `provd host maintenance {name.lower()} off`. If it is no host, "
+            f"run `ha-manager crm-command node-maintenance disable {name}`.",
+        )
+    for service in survey.ha_services or ():
+        if service.state in ("error", "fence", "recovery"):
+            sentence = f"The HA service {service.sid} is in state {service.state}."
+            yield warning("HA", sentence, advice="Run `ha-manager status` for details.")
+
+
+def missing_vote(lost: Mapping[str, QDevice]) -> Check:
+    """`lost` is by the nodes that lack it."""
+    restart, steps = "run `systemctl restart corosync-qdevice`", []
+    if withheld := [name for name, one in lost.items() if one.vote is Vote.WITHHELD]:
+        server = lost[withheld[0]].server or "its server"
+        steps.append(
+            f"On {server}, run `systemctl start corosync-qnetd`. If the vote is not back after a minute, "
+            f"check the network to it, and {restart} on {listed(withheld)}."
+        )
+    if stopped := [name for name in lost if name not in withheld]:
+        steps.append(f"On {listed(stopped)}, {restart}.")
+    message = f"The vote of the QDevice is missing on {listed(lost)}, so the cluster survives fewer failures."
+    return warning("QDevice", message, advice=" ".join(steps))
+
+
+def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
+    if not cluster.qdevice_votes:
+        return
+    votes = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
+    if not cluster.qdevice_online:
+        yield warning(
+            "QDevice", "The QDevice is not connected.", votes, "Start corosync-qnetd on its server."
+        )
+    elif cluster.expected_votes % 2 == 0:
+        yield warning(
+            "QDevice",
+            "The QDevice makes the number of votes even, so the cluster depends on it and gains nothing.",
+            votes,
+            "Unless a node is being rebuilt, run `pvecm qdevice remove`.",
+        )
+    else:
+        yield ok("QDevice", "The QDevice is connected.", votes)
+
+
+# --- changes ----------------------------------------------------------------------------------------
+
+
+def troubles(survey: Survey) -> Mapping[str, tuple[str, str]]:
+    """Problems to record when they begin and when they end: by key, both messages."""
+    cluster = survey.cluster
+    if cluster is None:
+        return {}
+    found = {
+        f"offline/{node.name}": (
+            f"cluster node {node.name} is offline",
+            f"cluster node {node.name} is online again or was removed",
+        )
+        for node in cluster.nodes
+        if not node.online
+    }
+    if not cluster.quorate:
+        found["quorum"] = ("the cluster lost its quorum", "the cluster has quorum again")
+    return found

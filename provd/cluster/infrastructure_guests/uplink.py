@@ -1,0 +1,87 @@
+"""Whether a new system can download packages, while its router or name server is one of its own guests."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from importlib.resources import files
+
+import trio
+
+from provd.cluster.infrastructure_guests.wait import POLL_SECONDS, TRY_SECONDS, why_silent
+from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
+from provd.domain.hosts import HostId
+from provd.operations.context import Context
+from provd.proxmox.ssh.shell import shell
+from provd.store import unfinished_steps
+from provd.store.database import Db
+from provd.store.guests import final_backup
+from provd.store.recovery import replace
+from provd.system.polling import Pauses
+from provd.system.ssh import Completed
+
+START_NETWORK, START_SERVERS = "start_network_servers", "start_servers"
+CATCH_UP, AWAIT_INTERNET = "plan_downloads", "await_internet"
+
+UPLINK_SECONDS = 120.0
+REPOSITORY_SECONDS = 60.0
+
+_RESOLVES = files(__package__).joinpath("resolves.sh").read_text()
+_REPOSITORIES = files(__package__).joinpath("repositories.sh").read_text()
+
+
+def dead_servers(context: Context) -> Sequence[Server]:
+    return context.fleet.store.read(lambda db: servers_of(db, context.host_id))
+
+
+def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:
+    """Those that had died with the host at its last replacement, and those that sit out."""
+    past, sitting = replace.current(db, host_id), final_backup.of(db, host_id)
+    died = [one for one in (past.servers if past else ()) if one.vmid not in sitting]
+    return [*died, *(server for one in sitting.values() if one.ran for server in one.serves)]
+
+
+def owe_servers(db: Db, host_id: HostId, servers: Sequence[Server]) -> None:
+    for step, is_network in ((START_NETWORK, True), (START_SERVERS, False)):
+        if names := [str(one) for one in servers if (one.role in NETWORK) is is_network]:
+            unfinished_steps.put(db, host_id, step, f"It still needs {' and '.join(dict.fromkeys(names))}.")
+
+
+def awaited_mounts(context: Context) -> frozenset[str]:
+    servers = dead_servers(context) if context.owes(START_SERVERS) else ()
+    return frozenset(one.path for one in servers if one.path)
+
+
+async def why_cut_off(context: Context) -> str:
+    """Empty: apt can try. A second name server or a spare router may do the job of the guest."""
+    servers = (
+        [one for one in dead_servers(context) if one.role in NETWORK] if context.owes(START_NETWORK) else []
+    )
+    if not servers:
+        return ""
+    with trio.move_on_after(TRY_SECONDS):
+        silent = [one for one in servers if one.role is Role.GATEWAY and await why_silent(context.run, one)]
+        if not silent and await resolves(context):
+            return ""
+    return f"{context.node} cannot download packages without {' and '.join(dict.fromkeys(map(str, servers)))}"
+
+
+async def resolves(context: Context) -> bool:
+    with trio.move_on_after(TRY_SECONDS):
+        return (await context.run(shell(_RESOLVES))).exit_status == 0
+    return False
+
+
+async def reaches_repository(run: Callable[[str], Awaitable[Completed]]) -> bool:
+    with trio.move_on_after(REPOSITORY_SECONDS):
+        return "answers" in (await run(shell(_REPOSITORIES))).stdout.split()
+    return False
+
+
+async def downloads_wait(context: Context) -> bool:
+    return (context.owes(CATCH_UP) and context.plans(CATCH_UP)) or bool(await why_cut_off(context))
+
+
+async def wait_for_uplink(context: Context) -> None:
+    """It gives up quietly, because a local mirror needs no internet."""
+    pauses = Pauses(POLL_SECONDS)
+    with trio.move_on_after(UPLINK_SECONDS):
+        while await why_cut_off(context):
+            await pauses.wait()

@@ -1,0 +1,44 @@
+"""Waits until a server answers a node. A guest runs long before its service does."""
+
+from importlib.resources import files
+
+import trio
+
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.guests.infrastructure_guests import Role, Server
+from provd.domain.text.wording import duration
+from provd.proxmox.read.guests import Run, output_of, read_volumes
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
+from provd.system.polling import Pauses
+
+WAIT_SECONDS = 300.0
+TRY_SECONDS = 45.0
+POLL_SECONDS = 5.0
+
+_ANSWERS = FUNCTIONS + files(__package__).joinpath("wait.sh").read_text()
+
+
+async def wait_until_answers(run: Run, server: Server, seconds: float = WAIT_SECONDS) -> str:
+    """Returns why it has not answered in time. It does not wait for a server that cannot be asked."""
+    pauses, reason = Pauses(POLL_SECONDS), "no response"
+    with trio.move_on_after(seconds):
+        while reason := await why_silent(run, server):
+            await pauses.wait()
+        return ""
+    return f"{server} has not answered within {duration(seconds)}: {reason}"
+
+
+async def why_silent(run: Run, server: Server) -> str:
+    """One attempt. To list a storage, Proxmox VE mounts it or logs in to its server."""
+    try:
+        with trio.fail_after(TRY_SECONDS):
+            if server.storage and not server.path:
+                if server.role is Role.STORAGE and server.address:
+                    await run(shell(_ANSWERS, "stale", server.address, f"/mnt/pve/{server.storage}"))
+                await read_volumes(run, server.storage)
+            elif server.can_be_asked:
+                await output_of(run, shell(_ANSWERS, server.role, server.address, server.path))
+    except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
+        return str(exc) or "no response"
+    return ""

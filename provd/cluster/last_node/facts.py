@@ -1,0 +1,268 @@
+"""A replacement when no node of the cluster is left: the saved /etc/pve, and whether the others are off."""
+
+from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
+
+from attrs import evolve, frozen
+
+from provd.cluster.dead_node.disks import DeadNode
+from provd.cluster.dead_node.lost_storages import Outage, known_servers
+from provd.cluster.dead_node.power_check import OldMachines
+from provd.cluster.storage.location import backups_in, locate
+from provd.domain.baremetal.power import PowerState
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.recovery_options import (
+    GONE,
+    Fate,
+    GuestFate,
+    GuestRemains,
+    Place,
+    VolumeFate,
+    fate_of,
+)
+from provd.domain.hosts import Host
+from provd.domain.recovery.last_node import Revival
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import duration, listed
+from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
+from provd.host_os.config_backup.etc_pve.save import cluster_part
+from provd.host_os.config_backup.read_node import OldSystem
+from provd.proxmox.read.guest_config import Volume
+from provd.proxmox.read.guests import StoredGuest
+from provd.store import hosts
+from provd.store.database import Db
+from provd.store.host_os import config_backup
+
+NAME = "last node"
+NEW_ID = "The cluster gets a new ID, because Proxmox VE lets nobody write the old one."
+
+
+@frozen(kw_only=True)
+class LastNode:
+    files: ClusterFiles
+    saved_at: datetime
+    """When those files were last known to be current."""
+    revival: Revival
+    running: Sequence[str]
+    """The other nodes that answer."""
+    powered: Sequence[str]
+    """Those that a power driver reports as on."""
+    passed_over: str = ""
+    """Why the newest configuration is not used, as a sentence."""
+    newer: ClusterFiles | None = None
+    """The newest configuration, if the owner has chosen an older one."""
+
+
+async def read_last_node(
+    old_system: OldSystem, machines: OldMachines, host: Host, wanted: int | None
+) -> LastNode | None:
+    """With the /etc/pve of the snapshot `wanted`, else the newest of any node. None: none can be read."""
+    read, passed_over = old_system.store.read, ""
+    for saved_at, snapshot in read(lambda db: _candidates(db, wanted)):
+        files = await open_cluster_files(old_system, snapshot)
+        if files is None or host.hostname not in map(str.lower, files.nodes):
+            passed_over = passed_over or _why_not(snapshot, files, host)
+            continue
+        known = {one.hostname: one for one in read(hosts.everyone)}
+        others = [
+            known[name] for name in map(str.lower, files.nodes) if name in known.keys() - {host.hostname}
+        ]
+        addresses = {one.hostname: str(one.ip) for one in others if one.ip is not None}
+        addresses |= {one.name.lower(): one.address for one in old_system.connection.remembered()}
+        addresses.pop(host.hostname, None)
+        return LastNode(
+            files=files,
+            saved_at=saved_at,
+            revival=Revival(cluster=files.name, snapshot_id=snapshot.id, others=addresses),
+            running=await machines.running(addresses),
+            powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
+            passed_over=passed_over,
+            newer=await _newer_files(old_system, snapshot) if snapshot.id == wanted else None,
+        )
+    return None
+
+
+async def _newer_files(old_system: OldSystem, chosen: Snapshot) -> ClusterFiles | None:
+    for _, snapshot in old_system.store.read(lambda db: _candidates(db, None)):
+        if snapshot.id == chosen.id:
+            break
+        if (files := await open_cluster_files(old_system, snapshot)) is not None:
+            return files
+    return None
+
+
+def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
+    """Name the guests, disks and storages that only the newer configuration has in their present place."""
+    old_guests = {guest.vmid: guest for guest in chosen.guests}
+    for guest in newer.guests:
+        label = f"{'CT' if guest.kind == 'lxc' else 'VM'} {guest.vmid}"
+        label += f" ({guest.name})" if guest.name else ""
+        old = old_guests.get(guest.vmid)
+        if old is None or old.kind != guest.kind or old.config.is_of(guest.config) is False:
+            yield label
+        elif old.node != guest.node:
+            yield f"the move of {label} to {guest.node}"
+        else:
+            old_disks = {disk.name for disk in old.disks}
+            yield from (f"{disk.name} of {label}" for disk in guest.disks if disk.name not in old_disks)
+    yield from (f"the storage {name}" for name in sorted(newer.storages.keys() - chosen.storages.keys()))
+
+
+def _why_not(snapshot: Snapshot, files: ClusterFiles | None, host: Host) -> str:
+    if files is None:
+        return f"The newer saved settings {snapshot.id} have none that can be read."
+    return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
+
+
+async def open_cluster_files(old_system: OldSystem, snapshot: Snapshot) -> ClusterFiles | None:
+    """None: the snapshot has none that can be read."""
+    try:
+        files = cluster_part(await old_system.snapshots.open(snapshot))
+    except StoreUnavailable:
+        raise
+    except (StoreError, ProfileFailed):
+        return None
+    return ClusterFiles(files) if files is not None else None
+
+
+def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, Snapshot]]:
+    """The newest comes first. A host's newest snapshot counts from when it was last confirmed."""
+    found = []
+    for host in hosts.everyone(db):
+        found += [(at, one) for at, one in config_backup.dated_history(db, host.id) if one.is_regular]
+    found.sort(
+        key=lambda pair: (pair[1].id == wanted, not pair[1].facts.half_revived, pair[0], pair[1].id),
+        reverse=True,
+    )
+    return found
+
+
+def still_running(names: Collection[str]) -> Check:
+    """The operation asks this again before it installs, and before it writes the configuration."""
+    return impossible(
+        NAME,
+        f"These nodes still answer: {listed(sorted(names))}. provd never writes a saved configuration "
+        "beside a living cluster.",
+        advice="Run `provd cluster check`, and repair provd's access. If they are dead, switch them off.",
+    )
+
+
+def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
+    if last.running:
+        return still_running(last.running)
+    others = [one for one in last.files.nodes if one.lower() != name]
+    if not has_word:
+        danger = (
+            f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
+        )
+        return impossible(
+            NAME,
+            f"No node of {last.files.name} answers, so {name} would come back as its only node.{danger}",
+            advice="Make sure that all old nodes are off, and stay off. Then confirm that: in the dialog, "
+            "with `--all-nodes-are-off`, or with `all_nodes_are_off` in the API.",
+        )
+    if last.powered:
+        advice = "Switch it off. Override this check only if it has no old system any more."
+        return blocked(NAME, f"A power driver reports that {listed(last.powered)} is on.", advice=advice)
+    if others:
+        message = (
+            f"{name} comes back as the only node of {last.files.name}. Replace {listed(others)} afterwards."
+        )
+        return warning(NAME, message, advice="Never start their old systems again on this network.")
+    return ok(NAME, f"You have confirmed that the only node of {last.files.name} is off.")
+
+
+def configuration(last: LastNode, at: datetime) -> Check:
+    old = duration(max(0, (at - last.saved_at).total_seconds()))
+    message = f"The cluster gets its configuration of {old} ago: guests, storages, users, jobs and firewall."
+    if CLUSTER_ID in last.files.files:
+        message += f" {NEW_ID}"
+    if last.passed_over:
+        advice = "If you override this check, all later changes are lost, such as new guests."
+        return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)
+    if last.newer is not None and (dropped := ", ".join(map(one_line, _dropped(last.files, last.newer)))):
+        advice = (
+            "Use the newest saved settings, and get older files afterwards: see `provd manual saved-files`. "
+            "If you override this check, all later changes of the configuration are lost."
+        )
+        return blocked(
+            "cluster configuration", f"{message} Unlike the newest, it lacks {dropped}.", advice=advice
+        )
+    if held := " ".join(held_back(last.files)):
+        return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
+    return ok("cluster configuration", message, f"from the saved settings {last.revival.snapshot_id}")
+
+
+def held_back(files: ClusterFiles) -> Iterator[str]:
+    """A sentence for each thing that the owner has to switch on again."""
+    if services := files.held(HA):
+        yield (
+            f"HA ignores {listed(services, 20)}. With three votes in the cluster, give each its state "
+            "again: `ha-manager set SERVICE --state STATE`."
+        )
+    if jobs := files.held(REPLICATION):
+        yield f"Replication would overwrite replicas, so these jobs are disabled: {listed(jobs, 20)}."
+    if storages := files.held(STORAGE):
+        yield f"provd does not bring Ceph back, and disables {listed(storages, 20)}. Keep its disks."
+    if files.has_qdevice:
+        yield "The cluster has no QDevice until you run `pvecm qdevice setup ADDRESS`."
+        yield "That needs an even number of nodes, all online."
+
+
+def saved_fates(
+    files: ClusterFiles,
+    node: str,
+    dead: DeadNode,
+    at: datetime,
+    record: Servers,
+) -> list[GuestFate]:
+    """No node can look for disks or backups yet."""
+    storages = files.storages
+    own = [one for one in files.guests if one.node.lower() == node.lower()]
+    servers = known_servers(record, own, storages.values(), node, dead.settings)
+    layout = dead.in_cluster(node, storages, servers)
+    outage = Outage(servers, {one.vmid for one in own}, layout)
+
+    def place_of(volume: str) -> Place:
+        return dead.place_of(locate(volume, node, layout), node)
+
+    with_backups = [
+        one.storage
+        for one in storages.values()
+        if "backup" in one.content.split(",")
+        and (one.is_shared or place_of(backups_in(one.storage)) is not Place.SYSTEM_DISK)
+    ]
+    unsearched = with_backups or (["the other nodes"] if len(files.nodes) > 1 else [])
+
+    needs_guests = with_backups and all(outage.why_dead(one, node) for one in with_backups)
+
+    def volume_fate(volume: Volume) -> VolumeFate:
+        storage = storages.get(volume.storage)
+        is_unread = volume.storage and (storage is None or storage.is_shared)
+        return VolumeFate(volume.key, volume.name, Place.UNREACHABLE if is_unread else place_of(volume.name))
+
+    def fate(guest: StoredGuest) -> GuestFate:
+        volumes = [volume_fate(one) for one in guest.disks]
+        remains = GuestRemains(
+            vmid=guest.vmid,
+            kind=guest.kind,
+            name=guest.name,
+            node=node,
+            volumes=volumes,
+            machine=guest.machine,
+            identity=guest.config.identity,
+        )
+        found = fate_of(outage.explain(evolve(remains, unsearched=unsearched)), at)
+        if not with_backups and any(one.place in GONE for one in volumes):
+            return evolve(
+                found, message=f"{found.message} The backups of {node} were on its old system disk."
+            )
+        if found.fate is not Fate.UNKNOWN or needs_guests:
+            return found
+        losses = "".join(f"{one}. " for one in volumes if one.place in GONE)
+        return evolve(found, message=f"{losses}provd looks for its disks and backups when {node} is back.")
+
+    return [fate(guest) for guest in own]

@@ -1,0 +1,235 @@
+"""When no node is left, the new system does not join: it becomes a cluster with the saved /etc/pve."""
+
+import re
+from collections.abc import Sequence
+from functools import partial
+from importlib.resources import files
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.connect.revoke import accepts_token
+from provd.cluster.create.create import begin_first_node, wait_until_ready
+from provd.cluster.join.rules import membership_problem
+from provd.cluster.last_node.facts import NEW_ID, held_back, open_cluster_files, still_running
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed, ProvdError
+from provd.domain.hosts import IPAddress
+from provd.domain.lifecycle import ANSWERED
+from provd.domain.operations import Kind
+from provd.domain.recovery.last_node import Revival
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
+from provd.host_os.config_backup import etc_pve, transfer
+from provd.host_os.config_backup.diff_versions import ROOT_KEY
+from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, ClusterFiles
+from provd.host_os.config_backup.etc_pve.save import PVE
+from provd.host_os.config_backup.tar import Entry
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.proxmox.api.client import check_certificate
+from provd.proxmox.credentials.others import find_others, remove_others
+from provd.proxmox.ssh import certificate
+from provd.proxmox.ssh.host import HostSsh
+from provd.proxmox.ssh.shell import shell
+from provd.store import hosts, unfinished_steps
+from provd.store.cluster import nodes
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+from provd.system.polling import Pauses
+from provd.system.ssh import Session
+
+SOURCE = "run/provd-cluster-files"
+REFUSED = "var/lib/pve-cluster/provd-refused"
+HELD_BACK = "held_back"
+"""A leftover that only the owner can resolve."""
+
+WATCH_SECONDS = 2.0
+
+WRITE = files(etc_pve).joinpath("write.sh").read_text()
+
+
+async def require_others_off(context: Context, revival: Revival) -> None:
+    """Raises `CannotInstall`."""
+    if running := await context.services.old_machines.running(revival.others):
+        check = still_running(running)
+        raise CannotInstall(check.message, advice=["Switch them off. If they work, replace the host again."])
+
+
+def while_old_system_is_off(step: Step) -> Step:
+    """No cluster is left to lock the old system out, so the step ends as soon as that answers.
+
+    Only for steps before the files are restored, which can give the new system the old certificate.
+    """
+
+    async def do(context: Context) -> str | None:
+        if context.revival is None:
+            return await step.do(context)
+        is_over, detail, failure = False, None, None
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(_until_old_system_runs, context, nursery.cancel_scope)
+            try:
+                detail = await step.do(context)
+            except ProvdError as exc:
+                failure = exc
+            is_over = True
+            nursery.cancel_scope.cancel(reason="the step is over")
+        # With one address for both, the login can meet the old system before the watch does.
+        if not is_over or (failure is not None and await old_system_runs(context)):
+            raise _has_returned(context)
+        if failure is not None:
+            raise failure
+        return detail
+
+    return evolve(step, do=do)
+
+
+async def old_system_runs(context: Context) -> bool:
+    return await context.services.old_machines.api_answers(context.node, context.onto)
+
+
+async def _until_old_system_runs(context: Context, scope: trio.CancelScope) -> None:
+    pauses = Pauses(WATCH_SECONDS)
+    while not await old_system_runs(context):
+        await pauses.wait()
+    scope.cancel(reason="the old system answers")
+
+
+def _has_returned(context: Context) -> CannotInstall:
+    if context.operation.kind is Kind.REBUILD:  # Its guests may now have newer data than their backups.
+        return CannotInstall(f"{context.node} has started its old system instead of the new one.")
+    advice = ["Switch it off, and replace the host again."]
+    if context.host.state not in ANSWERED:
+        advice.append("To keep it instead, mark the host as ready.")
+    cause = f"The old system of {context.node} runs again, at the address that the new one gets."
+    return CannotInstall(cause, advice=advice)
+
+
+@frozen
+class LastNode:
+    revival: Revival
+
+    async def acquire_lock(self, context: Context) -> None:
+        message = f"restoring the cluster {self.revival.cluster}"
+        await begin_first_node(context.services.membership_lock, context, message)
+
+    async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
+        """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
+        saved, revoked = await self._read(context)
+        if held := " ".join(held_back(saved)):
+            await context.owe(HELD_BACK, held)
+        await require_others_off(context, self.revival)
+        await _require_old_system_off(context)
+        if refused := await self._write(context, saved, revoked, links or (ssh.address,)):
+            held = f"/etc/pve did not take {listed(refused, 20)}. Copies are in /{REFUSED}. {held}".rstrip()
+            await context.owe(HELD_BACK, held)
+        member = RememberedMember(
+            name=context.node,
+            address=str(ssh.address),
+            fingerprint=certificate.parse_fingerprint(await context.run(certificate.COMMAND)),
+            seen_at=context.operation.started_at,
+        )
+        await context.fleet.change(partial(_recognize, context, member))
+        await self._verify(context, ssh, member)
+        await ssh.run(context, partial(_remove_former_provds, context))
+        message = f"{context.node} is the only node of {self.revival.cluster}, with its saved configuration"
+        await context.report(Event.CLUSTER_CREATED, message)
+        if CLUSTER_ID in saved.files:
+            await context.report(Event.CLUSTER_CREATED, NEW_ID)
+        if held:
+            await context.report(Event.CLUSTER_CREATED, held, Level.WARNING)
+
+    async def _read(self, context: Context) -> tuple[ClusterFiles, list[str]]:
+        """Also returns the root key of the old system. The node's own files are those of its own snapshot."""
+        snapshot = context.fleet.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
+        saved = await open_cluster_files(context.services.old_system, snapshot) if snapshot else None
+        if saved is None:
+            cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
+            raise JoinFailed(cause, advice=["Replace the host again."])
+        old = await context.services.old_system.settings(context, context.snapshot)
+        if old is None:
+            return saved, []
+        own = {path.removeprefix(PVE): one for path, one in old.files.items() if path.startswith(PVE)}
+        own.pop(f"nodes/{context.node}/lrm_status", None)
+        return ClusterFiles({**saved.files, **own}), old.read(ROOT_KEY).split()[1:2]
+
+    async def _write(
+        self, context: Context, saved: ClusterFiles, revoked: Sequence[str], links: Sequence[IPAddress]
+    ) -> list[str]:
+        """Returns the files that /etc/pve did not take."""
+        key, entry = context.services.access.credentials.key, context.membership
+        if key is None:
+            raise JoinFailed("provd has no SSH key for the cluster.")
+        prepared = {
+            f"{SOURCE}/{path}": Entry(one.content, 0o600)
+            for path, one in saved.for_last_node(revoked).items()
+        }
+        try:
+            await transfer.upload(context.run, {SOURCE: Entry(mode=0o700, is_directory=True), **prepared})
+        except ProfileFailed as exc:
+            raise JoinFailed(f"{context.node} did not get the cluster's configuration: {exc}") from exc
+        options = ["--nodeid", str(entry.nodeid or 1), "--votes", str(max(1, entry.votes))]
+        options += [word for number, one in enumerate(links) for word in (f"--link{number}", str(one))]
+        done = await context.run(shell(WRITE, context.node, key.public_line, self.revival.cluster, *options))
+        if done.exit_status != 0:
+            raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
+        return sorted(map(one_line, re.findall(r"(?m)^refused (.+)", done.stdout)))
+
+    async def _verify(self, context: Context, ssh: HostSsh, member: RememberedMember) -> None:
+        """The saved configuration can be older than provd's token."""
+        services, has_issued = context.services, False
+
+        async def find_problem() -> str | None:
+            nonlocal has_issued
+            try:
+                await check_certificate(member.address, services.access.section.api_port, member.fingerprint)
+            except ClusterFailed:
+                return "pveproxy does not answer with its new certificate"
+            if not has_issued and not await _accepts_token(context, member):
+                await ssh.run(context, services.own_token.issue)
+                has_issued = True
+            return membership_problem(await services.admin.cluster(None), context.node, ssh.address)
+
+        await wait_until_ready(context, find_problem)
+
+
+async def _require_old_system_off(context: Context) -> None:
+    """The old machine has the address of the new one, so only the certificate tells them apart."""
+    machines = context.services.old_machines.members
+    own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
+    is_own = any(one.fingerprint == own for one in machines.connection.remembered())
+    if not is_own and await machines.is_running(MemberMachine(name=context.node)):
+        raise JoinFailed(
+            f"The old system of {context.node} runs again.", advice=["Switch it off, and retry."]
+        )
+
+
+async def _accepts_token(context: Context, member: RememberedMember) -> bool:
+    access = context.services.access
+    token = access.credentials.token
+    return token is not None and await accepts_token(member, access.section.api_port, token)
+
+
+def _recognize(context: Context, member: RememberedMember, change: Change) -> None:
+    """What earlier operations have left in the old cluster has gone with it."""
+    nodes.remember(change.db, [evolve(member, seen_at=change.at)])
+    nodes.pin_host_keys(change.db, member.name, hosts.host_keys(change.db, context.host_id))
+    context.services.access.identify_by(change.db, member)
+    for step in OF_THE_OLD_CLUSTER:
+        unfinished_steps.resolve(change.db, context.host_id, step)
+
+
+async def _remove_former_provds(context: Context, session: Session) -> None:
+    """The configuration can be from before a recovery of provd."""
+    own = context.services.access.credentials
+    await remove_others(session, await find_others(session, own), own)
+
+
+OF_THE_OLD_CLUSTER = (
+    *("renew_key", "remove_dead", "revoke_keys", "share_key", "forget_ceph", "start_ceph", "wait_for_ceph"),
+    *("restore_votes", "connect_qdevice", "end_maintenance"),
+    *(unfinished_steps.RETURN_GUESTS, unfinished_steps.RESUME_REPLICATION),
+)
+"""The names of the steps that need other members."""

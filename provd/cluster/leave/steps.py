@@ -1,0 +1,169 @@
+"""Takes a member out of its cluster: for a rebuild, or for good."""
+
+from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
+
+from attrs import evolve
+
+from provd.baremetal.boot_steps import offer_installer
+from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.guests.restore_steps import owe_given_up
+from provd.cluster.leave.leave import ENABLE_SERVICES
+from provd.cluster.ok_to_stop.gate import absence_of
+from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
+from provd.domain.activity import Event, Level
+from provd.domain.errors import CannotInstall, ClusterFailed, InventoryFailed
+from provd.domain.lifecycle import State
+from provd.domain.operations import Stage
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.store.cluster import departures
+from provd.store.host_changes import Change
+
+
+async def _release(
+    context: Context,
+    begin: Callable[[Change], None] = lambda change: None,
+    also: Callable[[Context], Awaitable[None]] | None = None,
+) -> None:
+    """Pass the gate. `begin` runs in the transaction that takes the membership lock."""
+    context, departure = await context.with_password(), context.departure
+    if departure is None or departure.stage is not Stage.ASKED:
+        return
+
+    def released(change: Change) -> None:
+        departures.set_stage(change.db, context.operation.id, Stage.RELEASED)
+        message = f"the other nodes have quorum without {context.node}: it can leave"
+        change.note(context.activity(Event.CLUSTER_RELEASED, message))
+        begin(change)
+
+    await context.services.gate.wait(context, released, also=also and partial(also, context))
+
+
+async def _release_for_rebuild(context: Context) -> None:
+    services, host = context.services, context.host
+
+    async def also(context: Context) -> None:
+        await services.last_check.run(context)
+        await look_again(context)
+
+    await _release(
+        context,
+        lambda change: offer_installer(services, change, host, context.operation),
+        also,
+    )
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    departure, node = context.departure, context.node
+    if departure is None or departure.stage is Stage.ASKED or context.host.state is State.JOINING:
+        return
+    if departure.stage is Stage.LEFT:
+        kept = f"The cluster keeps the entry of {node} as an offline node."
+        yield kept if departure.keep_entry else f"{node} has left the cluster and stays removed."
+        return
+    if not departure.keep_entry:
+        yield f"{node} may have left the cluster already: see the log."
+    if departure.keep_entry or context.services.admin.key is None:
+        yield f"If the cluster still lists {node}, its old system is in the cluster again when it boots."
+    else:
+        yield f"If the cluster still lists {node}, provd restarts its cluster services."
+
+
+async def _can_outdate_backups(context: Context) -> bool:
+    """As long as the cluster lists the old system, that has quorum to start the guests that sit out."""
+    plan = context.safeguards.sit_out
+    if plan is None or not any(one.erased for one in plan.guests or ()):
+        return False
+    return await context.services.leave.is_listed(context)
+
+
+async def _leave(context: Context) -> str:
+    if await _can_outdate_backups(context):
+        await look_again(context, opens_backups=False)
+    if context.must_leave and context.host.state is State.PXE_READY:
+        await context.services.leave.leave_and_restart(await context.with_password())
+    if await _can_outdate_backups(context):
+        raise CannotInstall(
+            f"Nothing was erased. provd could not take {context.node} out of the cluster, so it could start "
+            "its guests after their backups.",
+            advice=["Start its old system, and run `provd cluster check`. Then start again."],
+        )
+    return "postponed until it is offline" if context.must_leave else ""
+
+
+async def _leave_offline(context: Context) -> None:
+    if context.must_leave:
+        await context.services.leave.leave_when_offline(await context.with_password())
+    await owe_given_up(context)
+
+
+async def _leave_for_good(context: Context) -> None:
+    context = await context.with_password()
+    await context.services.leave.leave_for_good(context)
+    if advice := await _what_counts_on_it(context):
+        await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
+    if context.departure is not None and absence_of(context).erases:
+        await require_no_arrivals(context.services.admin, context)
+
+
+async def _what_counts_on_it(context: Context) -> list[str]:
+    """Proxmox VE cannot remove a QDevice or a replica while a member is offline."""
+    admin, node = context.services.admin, context.node
+    try:
+        cluster = await admin.cluster(context.password, avoid=node)
+        jobs = await admin.replication_jobs(context.password, avoid=node)
+    except ClusterFailed as exc:
+        return [f"a QDevice or replication jobs may still count on {node}: {exc}"]
+    advice = [
+        f"a replication job still names {node}: run `pvesr delete {job.id} --force`"
+        for job in jobs
+        if job.involves(node)
+    ]
+    if cluster.qdevice_votes:
+        advice.append(f"the QDevice was set up for a cluster with {node}: run `pvecm qdevice remove`")
+    return advice
+
+
+async def _leave_ha_rules(context: Context) -> None:
+    await context.services.leave.remove_from_ha_rules(await context.with_password())
+
+
+async def _leave_inventory(context: Context) -> str:
+    try:
+        result = await context.services.remove_from_inventory(context.host)
+    except InventoryFailed as exc:
+        message = f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}"
+        raise context.incomplete(Event.INVENTORY_REMAINS, message) from exc
+    await context.report(Event.INVENTORY_REMOVED, result)
+    return result
+
+
+def _if_skipped(context: Context) -> str:
+    if context.departure is None or context.departure.stage is not Stage.RELEASED:
+        return ""
+    return f"If the cluster still lists the old system of {context.node}, check whether {ENABLE_SERVICES}."
+
+
+RELEASE = Step(
+    name="release",
+    title="Wait until the cluster can do without it",
+    do=_release,
+    is_irreversible=True,
+    when=lambda it: it.is_member,
+    undo=Undo(lambda context: context.services.leave.undo(context), 30, if_skipped=_if_skipped),
+    on_cancel=_on_cancel,
+)
+RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)
+LEAVE = Step(name="leave", title="Leave the cluster and restart", do=_leave, when=RELEASE.when)
+LEAVE_OFFLINE = Step(
+    name="leave_offline", title="Make sure that it has left", do=_leave_offline, when=RELEASE.when
+)
+LEAVE_FOR_GOOD = Step(name="leave_for_good", title="Leave the cluster", do=_leave_for_good, when=RELEASE.when)
+LEAVE_HA_RULES = Step(
+    name="leave_ha_rules",
+    title="Remove from HA rules",
+    do=_leave_ha_rules,
+    when=lambda it: it.is_member or RELEASE.name in it.done,
+)
+LEAVE_INVENTORY = Step(name="leave_inventory", title="Remove from the inventory", do=_leave_inventory)

@@ -1,0 +1,385 @@
+"""Checks the cluster every few minutes, keeps the last result, and reports changes in the activity log."""
+
+import math
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Annotated, TypedDict
+
+import trio
+from attrs import frozen
+
+from provd.cluster.connect.address import read_fingerprint
+from provd.cluster.health import Access, judge, troubles
+from provd.config.provisioning import SshSection
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.background_jobs import Duty
+from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
+from provd.domain.cluster.cluster import Cluster, Survey
+from provd.domain.errors import ClusterFailed, Invalid, SshFailed
+from provd.domain.health import lost_votes
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.read.qdevice import with_stopped
+from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.store.background_jobs.deferrals import cluster_excuse
+from provd.store.background_jobs.registry import Assignment
+from provd.store.cluster import departures
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.database import now, timestamp
+from provd.store.guests import final_backup, guest_orders
+from provd.store.host_changes import Fleet
+from provd.store.monitoring import node_readings
+from provd.store.retry import retry_delay
+from provd.system.keys import KeyPair
+from provd.system.ssh import connect
+
+SOON, EVERY = 3.0, 300.0
+"""Seconds until the first check, and between checks. After an incomplete one, the next one is sooner."""
+
+EACH_NODE_EVERY = 3600.0
+"""Seconds for which periodic checks keep the release, processor, Ceph and certificate's end of each node."""
+
+AGAIN = 15.0
+"""Seconds until a second check after an operation. The nodes publish the state of their guests every 10 s."""
+
+SURVEY_SECONDS = 90.0
+"""Time limit for a survey. A member that hangs takes 30 seconds, before another one is used."""
+
+SSH_SECONDS = 15.0
+"""Time limit for the SSH login on a member."""
+
+UNREACHABLE = "unreachable"
+
+SURVEY = Duty(
+    name="survey",
+    done="checked the cluster",
+    every=timedelta(seconds=EVERY),
+    overdue_after=timedelta(hours=6),
+    covered_by=("quorum",),
+    advice="Restart provd if a check does not finish.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+
+
+@frozen(kw_only=True)
+class ClusterSnapshot:
+    at: datetime
+    survey: Survey | None
+    failure: str
+    """The error if there is no survey; empty without a cluster or credentials."""
+    checks: Sequence[Check]
+    settled: Survey | None = None
+    """`survey` without the temporary effects of provd's running operations. The checks use it."""
+
+    @property
+    def complete(self) -> bool:
+        """False if something could not be read, for example because a new member's API has just started."""
+        return not self.failure and not (self.survey is not None and self.survey.unseen)
+
+    @property
+    def worst(self) -> Check | None:
+        """The first blocking check, for other pages."""
+        return next((check for check in self.checks if check.result is Result.BLOCKED), None)
+
+
+class ClusterMonitor:
+    def __init__(
+        self,
+        access: ClusterAccess,
+        ssh: SshSection,
+        connection: ClusterConnection,
+        keys: MemberKeys,
+        fleet: Fleet,
+        learn: Callable[[Cluster], Awaitable[object]] | None = None,
+    ) -> None:
+        """`learn` is called after each periodic check."""
+        self._learn = learn
+        self.last: ClusterSnapshot | None = None
+        self.lock = trio.Lock()
+        """Held during each check."""
+        self._access = access
+        self._ssh = ssh
+        self._connection = connection
+        self._keys = keys
+        self._fleet = fleet
+        self._ssh_results: Mapping[str, SshFailed | None] | None = None
+        self._pause = trio.CancelScope()
+        self._each_node_at = -math.inf
+        """When a periodic check has to ask each node again."""
+        self._reported: Mapping[str, tuple[str, str]] = {}
+        """The problems in the activity log that have not ended, as `troubles` returns them."""
+        excuse = partial(cluster_excuse, fleet.store)
+        fleet.duties.add(Assignment(SURVEY, subjects=lambda: [""] if self.can_check else [], excuse=excuse))
+
+    @property
+    def can_check(self) -> bool:
+        known = self._access.credentials
+        return self._access.exists and (known.token is not None or known.password is not None)
+
+    @property
+    def busy(self) -> bool:
+        return self.lock.locked()
+
+    @property
+    def trouble(self) -> str:
+        """The worst problem of the last check; empty if there is none."""
+        return self.last.worst.message if self.last is not None and self.last.worst is not None else ""
+
+    def has_online(self, name: str) -> bool:
+        """Whether the cluster had an online member with this name at the last check."""
+        survey = self.last.survey if self.last is not None else None
+        member = survey.cluster.node(name) if survey is not None and survey.cluster is not None else None
+        return member is not None and member.online
+
+    async def serve(self) -> None:
+        """Check periodically, as soon as there are a cluster and credentials."""
+        while not self.can_check:
+            changed = self._fleet.change_signal.next()
+            if not self.can_check:
+                await changed.wait()
+        await trio.sleep(SOON)
+        failures, again_at = 0, -math.inf
+        while True:
+            before = self._fleet.store.read_cached(departures.affected)
+            is_early = trio.current_time() < again_at
+            if not self.busy:
+                snapshot = await self.look(is_routine=True)
+                failures = 0 if snapshot.complete else failures + 1
+                if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
+                    await self._learn(snapshot.survey.cluster)
+            pause = min(retry_delay(failures), EVERY) if failures else EVERY
+            deadline = min(trio.current_time() + pause, again_at if is_early else math.inf)
+            with trio.move_on_at(deadline) as self._pause:
+                await self._members_changed(before)
+                self._each_node_at = -math.inf
+                again_at = trio.current_time() + AGAIN
+
+    def hurry(self) -> None:
+        """End the pause before the next periodic check."""
+        self._each_node_at = -math.inf
+        self._pause.cancel(reason="a node went offline or came back")
+
+    async def _members_changed(self, before: frozenset[str]) -> None:
+        """Wait until an operation has changed the members of the cluster, or their guests."""
+        while True:
+            changed = self._fleet.change_signal.next()
+            changing = self._fleet.store.read_cached(departures.affected)
+            if before - changing:
+                return
+            before = changing
+            await changed.wait()
+
+    async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
+        """Run `examine` and report changes in the activity log."""
+        snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
+        await self._report(snapshot)
+        if self.can_check:
+            await self._fleet.duties.report(SURVEY, error=snapshot.failure)
+        survey = snapshot.survey
+        if survey is not None and survey.cluster is not None and survey.cluster.quorate:
+            guests, at = survey.guests, survey.at
+            if guests is not None and self._fleet.store.read(guest_orders.counts):
+                await self._fleet.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
+            if guests is not None and self._fleet.store.read(final_backup.vmids):
+                await self._fleet.change(lambda change: final_backup.forget_outdated(change.db, guests))
+        return snapshot
+
+    async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
+        """Check the cluster, and with `check_ssh` also SSH on every member. Waits for a running check.
+
+        Safe to cancel.
+        """
+        async with self.lock:
+            changing = self._fleet.store.read(departures.changing)
+            survey, failure = await self._survey(is_routine=is_routine)
+            changing |= self._fleet.store.read(departures.changing)
+            lost = lost_votes(self._fleet.store.read_cached(node_readings.everyone))
+            survey = with_stopped(survey, lost)
+            if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
+                changing = frozenset()  # The operations do not explain why there is no quorum.
+            settled = survey.with_back(changing) if survey is not None else None
+            if check_ssh and survey is not None and survey.cluster is not None:
+                self._ssh_results = await self._check_ssh(survey.cluster)
+            known = self._access.credentials
+            access = Access(
+                password=known.password is not None,
+                token=known.token.name if known.token else "",
+                public_key=known.key.public_line if known.key else "",
+                ssh_results=self._ssh_results,
+            )
+            at = now()
+            checks = judge(self._access.section, access, settled, failure, at, lost)
+            if self._access.exists and self._access.created is None and not self.can_check:
+                checks.append(await self._check_fingerprint())
+            self.last = ClusterSnapshot(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
+            self._fleet.page_signal.notify()
+            return self.last
+
+    async def _check_fingerprint(self) -> Check:
+        """That of the configuration, which is all that provd can check without credentials."""
+        name, section = "proxmox.join_fingerprint", self._connection.confirmed_section
+        address = section.existing_node
+        assert address is not None
+        try:
+            found = await read_fingerprint(address, section.api_port)
+        except Invalid as exc:
+            return warning(name, f"provd could not compare it with the certificate of {address}: {exc}.")
+        if found == section.join_fingerprint or self._access.is_configured(found):
+            return ok(name, f"{address} has the expected certificate.")
+        has_others = len(self._connection.remembered()) > 1
+        return (warning if has_others else blocked)(
+            name,
+            f"The certificate of {address} does not match {name}. It has {found}.",
+            advice="Compare that with the output of `pvenode cert info` on the node. If it is the same, "
+            f"set {name} to it, and restart provd.",
+        )
+
+    async def _survey(self, *, is_routine: bool) -> tuple[Survey | None, str]:
+        if not self.can_check:
+            return None, ""
+        earlier = self.last.survey if self.last is not None else None
+        if not is_routine or trio.current_time() >= self._each_node_at:
+            earlier, self._each_node_at = None, trio.current_time() + EACH_NODE_EVERY
+        with trio.move_on_after(SURVEY_SECONDS):
+            try:
+                return await self._connection.survey(earlier=earlier), ""
+            except ClusterFailed as exc:
+                return None, str(exc)
+        return None, f"it did not respond within {SURVEY_SECONDS:.0f} s"
+
+    async def _report(self, snapshot: ClusterSnapshot) -> None:
+        """Add an activity row for each problem that appeared or ended since the last check."""
+        if snapshot.settled is not None:
+            found = dict(troubles(snapshot.settled))
+        else:  # the other problems are unknown
+            found = dict(self._reported)
+            if snapshot.failure:
+                began_now = f"the cluster is unreachable: {snapshot.failure}"
+                found[UNREACHABLE] = (began_now, "the cluster is reachable again")
+        began = [found[key][0] for key in found if key not in self._reported]
+        ended = [self._reported[key][1] for key in self._reported if key not in found]
+        self._reported = found
+        for message, level in [(one, Level.WARNING) for one in began] + [(one, Level.INFO) for one in ended]:
+            await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
+
+    async def _check_ssh(self, cluster: Cluster) -> Mapping[str, SshFailed | None] | None:
+        """The errors of SSH logins on all online members; None for successful ones."""
+        key = self._access.credentials.key
+        if key is None:
+            return None
+        online = {node.name.lower() for node in cluster.nodes if node.online}
+        results: dict[str, SshFailed | None] = {}
+
+        async def try_ssh(member: RememberedMember) -> None:
+            results[member.name] = SshFailed(f"no response within {SSH_SECONDS:.0f} s")
+            with trio.move_on_after(SSH_SECONDS):
+                results[member.name] = await self._try_ssh(member, key)
+
+        async with trio.open_nursery() as nursery:
+            for member in self._connection.remembered():
+                if member.name.lower() in online:
+                    nursery.start_soon(try_ssh, member)
+        return results
+
+    async def _try_ssh(self, member: RememberedMember, key: KeyPair) -> SshFailed | None:
+        try:
+            host_keys = await self._keys.of(member)
+            way = connect(member.address, self._ssh.port, self._ssh.user, key, host_keys)
+            async with way as session:
+                done = await session.run("true")
+        except SshFailed as exc:
+            return exc
+        return SshFailed(f"`true` failed with exit status {done.exit_status}") if done.exit_status else None
+
+
+class MemberView(TypedDict):
+    name: str
+    nodeid: int
+    address: str | None
+    votes: int
+    online: bool
+    release: str | None
+    maintenance: bool | None
+    fingerprint: str | None
+    certificate_ends: Annotated[str, datetime] | None
+
+
+class RememberedView(TypedDict):
+    name: str
+    address: str
+    seen_at: Annotated[str, datetime]
+
+
+class SnapshotView(TypedDict):
+    asked_at: Annotated[str, datetime] | None
+    asked: str | None
+    """The node that answered."""
+    failure: str
+    healthy: bool | None
+    name: str | None
+    quorate: bool | None
+    frozen: bool
+    """The node that answered has probably lost corosync. Then `votes` and `online` are what it saw last."""
+    votes: int | None
+    expected_votes: int | None
+    quorum: int | None
+    spare_votes: int | None
+    """How many more votes can be lost."""
+    qdevice_votes: int | None
+    ha_services: int | None
+    members: Sequence[MemberView]
+    remembered: Sequence[RememberedView]
+    """Nodes with which provd can reach the cluster."""
+    checks: Sequence[CheckView]
+
+
+def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[RememberedMember]) -> SnapshotView:
+    """For the API and `provd cluster check -o json`. Unknown values are None."""
+    survey = snapshot.survey if snapshot is not None else None
+    cluster = survey.cluster if survey is not None else None
+    return {
+        "asked_at": timestamp(snapshot.at) if snapshot is not None else None,
+        "asked": survey.asked if survey is not None else None,
+        "failure": snapshot.failure if snapshot is not None else "",
+        "healthy": healthy(snapshot.checks) if snapshot is not None else None,
+        "name": cluster.name if cluster is not None else None,
+        "quorate": cluster.quorate if cluster is not None else None,
+        "frozen": cluster is not None and cluster.is_frozen,
+        "votes": cluster.votes_without() if cluster is not None else None,
+        "expected_votes": cluster.expected_votes if cluster is not None else None,
+        "quorum": cluster.quorum if cluster is not None else None,
+        "spare_votes": cluster.spare_votes() if cluster is not None else None,
+        "qdevice_votes": cluster.qdevice_votes if cluster is not None else None,
+        "ha_services": _count(survey.ha_services if survey is not None else None),
+        "members": members_view(survey) if survey is not None else [],
+        "remembered": [
+            {"name": one.name, "address": one.address, "seen_at": timestamp(one.seen_at)}
+            for one in remembered
+        ],
+        "checks": checks_view(snapshot.checks) if snapshot is not None else [],
+    }
+
+
+def members_view(survey: Survey) -> list[MemberView]:
+    certificates = {one.node: one for one in survey.certificates}
+    return [
+        {
+            "name": node.name,
+            "nodeid": node.nodeid,
+            "address": str(node.address) if node.address is not None else None,
+            "votes": node.votes,
+            "online": node.online,
+            "release": survey.releases.get(node.name),
+            "maintenance": node.name in survey.ha_maintenance if survey.ha_maintenance is not None else None,
+            "fingerprint": known.fingerprint if (known := certificates.get(node.name)) else None,
+            "certificate_ends": timestamp(known.not_after) if known and known.not_after else None,
+        }
+        for node in sorted(survey.cluster.nodes if survey.cluster else (), key=lambda node: node.name)
+    ]
+
+
+def _count(things: Sequence[object] | None) -> int | None:
+    return len(things) if things is not None else None

@@ -1,0 +1,87 @@
+"""Whether the node runs Ceph, and whether Ceph can do without it and all other nodes that may be off."""
+
+from attrs import evolve
+
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, CephAnswer, Purpose
+from provd.cluster.ok_to_stop.replies import NodeView
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
+from provd.domain.errors import ProfileFailed
+from provd.domain.text.wording import listed
+from provd.host_os.ceph import osds as scripts
+from provd.host_os.ceph.health import read_status
+from provd.host_os.scripts import Run
+
+REMOVE_FIRST = (
+    "First remove its OSDs and services from Ceph. Mark each OSD as out, and stop and destroy it only when "
+    "`ceph osd safe-to-destroy ID` agrees. That needs as many other nodes with OSDs as a pool has copies. "
+    "With fewer, or with its only monitor, see `provd manual cluster-types`."
+)
+
+
+def runs_ceph(facts: AbsenceFacts) -> bool:
+    """Whether the member itself or the cluster says so."""
+    survey, member = facts.member_survey, facts.member
+    is_listed = survey is not None and member is not None and survey.runs_ceph(member)
+    return is_listed or (isinstance(facts.view, NodeView) and facts.view.runs_ceph)
+
+
+async def ask_ceph(run: Run, absence: Absence, facts: AbsenceFacts) -> CephAnswer:
+    """While their services still run, Ceph would agree to stop each of two nodes, but not both."""
+    others = facts.others_off | facts.others_away
+    try:
+        services = await scripts.services_on(run, others) if others else ()
+        osds = await scripts.check_safe(
+            run, keeps_monitor=absence.is_move or not absence.leaves, others=services
+        )
+        if absence.is_due:
+            return CephAnswer(osds=osds)
+        status = await read_status(run)
+        return CephAnswer(osds=osds, problems=tuple(status.problems), other_errors=tuple(status.other_errors))
+    except ProfileFailed as exc:
+        return CephAnswer(objection=str(exc))
+
+
+def objection(facts: AbsenceFacts, answer: CephAnswer) -> str:
+    return f"Ceph has not confirmed that it can do without {_absent(facts)}: {answer.objection}."
+
+
+def _absent(facts: AbsenceFacts) -> str:
+    return listed([facts.name, *sorted(facts.others_off | facts.others_away)])
+
+
+def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    survey, member, name = facts.member_survey, facts.member, facts.name
+    if survey is None or member is None or facts.is_only_struck_out(absence):
+        return None
+    # A rebuild has its own check `ceph`, for the OSDs on its disks.
+    title = "ceph redundancy" if absence.purpose is Purpose.REBUILD else "ceph"
+    if not runs_ceph(facts):
+        reason = "" if isinstance(facts.view, NodeView) else survey.why_ceph_is_unknown(member)
+        if not reason or absence.purpose is Purpose.REBUILD:
+            return None
+        return unknown(
+            title, f"provd could not read whether {name} runs Ceph.", reason, "Check again in a minute."
+        )
+    if absence.purpose is Purpose.REMOVAL:
+        return impossible(title, f"{name} runs Ceph.", advice=REMOVE_FIRST)
+    answer = facts.ceph or CephAnswer(objection=f"provd could not ask {name}")
+    absent = _absent(facts)
+    if answer.objection:
+        message = objection(facts, answer)
+        if facts.others_away and not facts.others_off:
+            return waiting(title, f"{message} provd waits until it agrees.")
+        advice = f"End the maintenance of {listed(sorted(facts.others_off))}. " * bool(facts.others_off)
+        advice += (
+            "Check `ceph status`. If it is healthy, it may be too small: see `provd manual cluster-types`."
+        )
+        if absence.purpose is Purpose.REBUILD and not absence.is_due:
+            advice += " A forced rebuild still waits until Ceph agrees."
+        return evolve(blocked(title, message, advice=advice), final=absence.is_due)
+    if answer.problems:
+        message = f"Ceph can do without {absent}, but is not healthy: {listed(answer.problems)}."
+        return warning(title, message, advice="Repair that first. The last step waits until Ceph is healthy.")
+    if answer.other_errors:
+        errors = listed(answer.other_errors)
+        message = f"Ceph can do without {absent}. It has errors for which provd does not wait: {errors}."
+        return warning(title, message, advice="Look at `ceph health detail`.")
+    return ok(title, f"Ceph can do without {absent}. provd sets `noout` for {name} meanwhile.")

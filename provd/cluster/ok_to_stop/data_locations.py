@@ -1,0 +1,235 @@
+"""What it means for the disks, directories and devices of guests that a node goes away."""
+
+from collections.abc import Collection, Iterator, Mapping
+from functools import cached_property
+from pathlib import PurePosixPath
+
+from attrs import evolve, frozen
+
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.replies import NodeView
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import (
+    Location,
+    backups_in,
+    locate,
+    locate_path,
+    locate_server,
+    locate_service,
+)
+from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.domain.cluster.cluster import Guest, Storage
+from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.recognition import differ
+from provd.domain.guests.infrastructure_guests import Role, Servers, Service, literal
+from provd.proxmox.read.guest_config import GuestConfig, Volume, holds_data
+from provd.proxmox.read.services import of_storages
+
+
+@frozen(kw_only=True)
+class Place:
+    """The default is a place that does not depend on the node."""
+
+    on_node: bool = False
+    """The node has it, or serves it."""
+    is_kept: bool = False
+    """It is on the node, and known to be on no disk that is erased."""
+    guest: Guest | None = None
+    """This guest of the node serves it."""
+    unknown_server: str = ""
+    """This file server may be the node or one of its guests."""
+
+
+@frozen(kw_only=True)
+class Use:
+    """One disk, directory or device of a guest."""
+
+    guest: Guest
+    key: str
+    name: str
+    """A volume or a path."""
+    storage: str = ""
+    place: Place
+    stays_behind: bool
+    """A migration moves the guest without it."""
+    is_data: bool
+    is_open: bool
+    """The guest runs and uses it."""
+    is_linked: bool = False
+    """Its path leads through a symbolic link."""
+
+
+@frozen(slots=False)
+class Places:
+    absence: Absence
+    facts: AbsenceFacts
+
+    @cached_property
+    def configs(self) -> Mapping[int, GuestConfig]:
+        return self.facts.configs if isinstance(self.facts.configs, Mapping) else {}
+
+    @cached_property
+    def storages(self) -> Mapping[str, Storage]:
+        survey = self.facts.member_survey
+        return {one.id: one for one in survey.storages or ()} if survey is not None else {}
+
+    @cached_property
+    def servers(self) -> Servers:
+        return self.facts.servers()
+
+    @cached_property
+    def present_servers(self) -> Servers:
+        """Also those that are newer than the record."""
+        services = [*self.facts.own_services(), *of_storages(self.storages.values())]
+        return self.servers.seeing(services=map(self._layout.resolve, services))
+
+    @property
+    def backup_storages(self) -> list[Storage]:
+        """Those that the node can use."""
+        enabled = (one for one in self.storages.values() if "backup" in one.content and not one.disabled)
+        return [one for one in enabled if one.is_on(self.facts.name)]
+
+    def questions(self, guests: Collection[Guest]) -> list[str]:
+        """The paths that a node is asked for, to place all that these guests use."""
+        # Their file server may be off by now, and the last look compares their configurations instead.
+        off = self.absence.sitters or () if self.absence.is_due else ()
+        configs = [
+            self.configs[one.vmid] for one in guests if one.vmid in self.configs and one.vmid not in off
+        ]
+        paths = {self._path(volume) for config in configs for volume in config.all_volumes()}
+        paths |= {one.path for config in configs for one in config.paths() if not one.is_common}
+        return sorted(paths - {""})
+
+    def server_questions(self) -> list[str]:
+        """The names and exports that the node itself is asked for."""
+        served = [one for one in self.storages.values() if one.server]
+        names = {f"host:{one.server}" for one in served if not literal(one.server)}
+        if self.absence.sit_out is not None and self.absence.sitters is None:
+            names |= {one.path_of(backups_in(one.id)) for one in self.backup_storages if one.is_directory}
+        return sorted((names | {one.export for one in served}) - {""})
+
+    def uses(self, guest: Guest) -> Iterator[Use]:
+        if (config := self.configs.get(guest.vmid)) is None:
+            return
+        runs, current = guest.status != "stopped", set(config.volumes())
+        is_here = self.facts.is_this_host(guest.node)
+        view = self._view(guest.node)
+
+        def is_linked(path: str) -> bool:
+            is_file = path.startswith("/") and not path.startswith("/dev/")
+            return is_file and view is not None and view.paths.get(path, path) != str(PurePosixPath(path))
+
+        for volume in config.all_volumes():
+            storage = self.storages.get(volume.storage)
+            if storage is None and not volume.storage and not volume.name.startswith("/"):
+                continue  # It is an empty CD drive.
+            yield Use(
+                guest=guest,
+                key=volume.key,
+                name=volume.name,
+                storage=volume.storage,
+                place=self._of_volume(volume, storage, guest.node),
+                stays_behind=not is_here or volume.shared or (storage is not None and storage.shared),
+                is_data=not volume.is_cdrom,
+                is_open=runs and volume in current and not volume.key.startswith(("unused", "vmstate")),
+                is_linked=is_linked(self._path(volume)),
+            )
+        for one in config.paths():
+            if not one.is_common and not (one.optional and view and one.path not in view.existing):
+                real = view.paths.get(one.path, one.path) if view else one.path
+                yield Use(
+                    guest=guest,
+                    key=one.key,
+                    name=real if one.is_mapped else one.path,
+                    place=self._place(locate_path(one.path, guest.node, self._layout)),
+                    stays_behind=True,
+                    is_data=holds_data(real),
+                    is_open=runs and not (one.is_mapped and is_here),
+                    is_linked=is_linked(one.path),
+                )
+
+    def is_lost(self, place: Place) -> bool:
+        """Whether the cluster loses what is there for good."""
+        is_removed = self.absence.purpose is Purpose.REMOVAL
+        return place.on_node and (is_removed or (self.absence.erases and not place.is_kept))
+
+    def of_server(self, storage: Storage, seen_from: str) -> Place:
+        """For a storage on a file server, or on top of such a storage."""
+        return self._place(locate_server(storage, seen_from, self._layout))
+
+    def of_backups(self, storage: Storage) -> Place:
+        """For the backups that the node writes to a storage."""
+        return self.of_own_volume(backups_in(storage.id))
+
+    def of_own_volume(self, name: str) -> Place:
+        """For a volume on the node that no guest has, or for a whole storage."""
+        return self._place(locate(name, self.facts.name, self._layout))
+
+    def of_address(self, address: str, role: Role | None) -> Place:
+        """For a machine to which the other nodes connect."""
+        return self._place(locate_service(Service(role=role, host=address), "", "", self._layout))
+
+    def _path(self, volume: Volume) -> str:
+        """Empty: it is no file, or on a storage with a file server."""
+        storage = self.storages.get(volume.storage)
+        if storage is None:
+            return volume.name if volume.name.startswith("/") else ""
+        return storage.path_of(volume.name) if storage.is_directory else ""
+
+    def _of_volume(self, volume: Volume, storage: Storage | None, node: str) -> Place:
+        path, own, ours = self._path(volume), self._view(node), self._view(self.facts.name)
+        # A migration that trusted the claim `shared` has left the file behind.
+        is_only_here = ours and path in ours.existing and not (own and path in own.existing)
+        is_left = is_only_here and storage is not None and not volume.is_cdrom
+        location = locate(volume.name, self.facts.name if is_left else node, self._layout)
+        is_marked_device = storage is None and volume.shared and path.startswith("/dev/")
+        return self._place(evolve(location, may_be_shared=True) if is_marked_device else location)
+
+    def _place(self, location: Location) -> Place:
+        serving = [guest for guest in self.facts.guests if guest.vmid in location.guests]
+        if serving and not (location.node and location.is_exported_by(self.facts.name)):
+            return Place(guest=serving[0])
+        for target in map(self._place, location.targets):
+            if target.on_node or target.guest:
+                return target
+        if not location.needs(self.facts.name):
+            return Place(unknown_server=location.unknown_server)
+        is_kept = survives(location, self._loss) is Survival.YES
+        # The claim holds, unless the disk is erased or provd has failed to read the disks.
+        is_unread = self.absence.erases and self.facts.machine is not None and not self.facts.contents
+        if location.may_be_shared and (is_kept or (location.on_system_disk is None and not is_unread)):
+            return Place()
+        return Place(on_node=True, is_kept=is_kept)
+
+    @cached_property
+    def _layout(self) -> ClusterLayout:
+        cluster, nodes = self.facts.cluster, {}
+        unread = ClusterLayout(storages=self.storages, servers=self.servers)
+        members = cluster.nodes if cluster is not None else ()
+        for member in sorted(members, key=lambda member: not self.facts.is_this_host(member.name)):
+            view = self._view(member.name) or unread.of(member.name)
+            nodes[member.name.lower()] = evolve(
+                view,
+                addresses=view.addresses | member.addresses,
+                contents=self.facts.contents if self.facts.is_this_host(member.name) else {},
+            )
+        return evolve(unread, nodes=nodes)
+
+    @cached_property
+    def _loss(self) -> Loss:
+        """The disks that the node loses, with each one that is in doubt. A move loses the system disks."""
+        name, contents, chosen = self.facts.name, self.facts.contents, self.absence.erased_disks
+        if self.absence.is_move:
+            knows_system = any(RUNNING_SYSTEM in held for held in contents.values())
+            return Loss(node=name, is_whole_machine=not knows_system)
+        present = self.facts.machine.disks if self.facts.machine is not None else ()
+        others = {disk.device for disk in present if all(differ(disk, erased) for erased in chosen)}
+        return Loss(
+            node=name,
+            data_disks=frozenset(contents.keys() - others),
+            is_whole_machine=self.absence.erases and not chosen,
+        )
+
+    def _view(self, node: str) -> NodeView | None:
+        found = next((one for name, one in self.facts.views.items() if name.lower() == node.lower()), None)
+        return found if isinstance(found, NodeView) else None

@@ -1,0 +1,341 @@
+"""Applies the conditions to a running operation. Each look reads all facts again."""
+
+import math
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.drain.placement import Placement, Refusals
+from provd.cluster.drain.plan import plan_guests
+from provd.cluster.membership_lock import MembershipLock
+from provd.cluster.ok_to_stop import ceph, conditions, protected_volumes, tasks, voters
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Credentials, Purpose
+from provd.cluster.ok_to_stop.guests import guests
+from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.unavailable import Away, without
+from provd.domain.activity import Event
+from provd.domain.checks import Check
+from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
+from provd.domain.errors import ClusterFailed, DeadlinePassed
+from provd.domain.operations import Guests, Kind, Operation
+from provd.domain.text.wording import duration, listed
+from provd.proxmox.api.client import LoginRefused
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.context import OperationContext
+from provd.proxmox.read.survey import read_ha_maintenance
+from provd.store import steps, unfinished_steps
+from provd.store.baremetal import disk_selections, wipes
+from provd.store.cluster import safeguards
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.updates import pending
+from provd.system.polling import Pauses
+
+ASK_SECONDS = 120.0
+"""Time limit for one question to a member."""
+POLL_SECONDS = 10.0
+FRESH_SECONDS = 5.0
+"""The last look is repeated if anything after it has taken longer."""
+CEPH_SECONDS = 1800.0
+"""How long Ceph may recover before the node can stop: another node may just be back from its own rebuild."""
+MIGRATION_SECONDS = 2 * 3600.0
+"""How long a guest may be locked by a migration of which the cluster lists no task."""
+
+SAVE_CLUSTER = "save_cluster"
+"""The step in which the only node passes the gate of its rebuild."""
+
+PURPOSES = {
+    Kind.UPDATE: Purpose.RESTART,
+    Kind.RESTART: Purpose.RESTART,
+    Kind.MAINTENANCE: Purpose.MAINTENANCE,
+    Kind.REBUILD: Purpose.REBUILD,
+    Kind.MOVE: Purpose.REBUILD,
+    Kind.DECOMMISSION: Purpose.REMOVAL,
+}
+
+
+def absence_of(context: OperationContext) -> Absence:
+    """As it was decided when the operation started."""
+    departure, wanted, read = context.departure, context.safeguards, context.fleet.store.read
+    assert departure is not None, "only a node goes away"
+    purpose = PURPOSES[context.operation.kind]
+    selection = read(lambda db: disk_selections.find(db, context.operation.id))
+    absence = Absence(
+        purpose=purpose,
+        guests=departure.guests,
+        shuts_down=read(lambda db: pending.progress(db, context.operation.id)).shut_down_guests,
+        is_updated=context.operation.kind is Kind.UPDATE,
+        keep_entry=departure.keep_entry,
+        erases=purpose is Purpose.REBUILD
+        or read(lambda db: wipes.find(db, context.operation.id)) is not None,
+        erased_disks=selection.chosen if selection is not None else (),
+        is_move=context.operation.kind is Kind.MOVE,
+        restores_cluster=_restores_cluster(context),
+        given_up=wanted.given_up,
+        sit_out=wanted.sit_out,
+    )
+    return evolve(absence, given_up=None) if absence.leaves and not wanted.no_guests else absence
+
+
+def _restores_cluster(context: OperationContext) -> bool:
+    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    return context.operation.kind is Kind.MOVE or any(row.name == SAVE_CLUSTER for row in rows)
+
+
+def _as_it_is(absence: Absence, facts: AbsenceFacts) -> Absence:
+    """A member that was offline when its removal began may run again. Nobody has given up its guests."""
+    is_back = absence.purpose is Purpose.REMOVAL and absence.given_up is None and facts.is_online
+    return evolve(absence, given_up=frozenset()) if is_back else absence
+
+
+@frozen
+class LastLook:
+    checks: Sequence[Check] = ()
+    votes: RequiredVotes = NO_VOTES
+
+
+@frozen(eq=False)
+class Gate:
+    connection: ClusterConnection
+    reader: AbsenceReader
+    lock: MembershipLock
+
+    async def wait(
+        self,
+        context: OperationContext,
+        begin: Callable[[Change], None] = lambda change: None,
+        *,
+        also: Callable[[], Awaitable[str | None]] | None = None,
+        seconds: float = math.inf,
+    ) -> LastLook:
+        """The last look: wait until no condition objects, then take the membership lock and run `begin`.
+
+        `also` returns another reason to wait. Raises `DeadlinePassed` after `seconds`, which begin again as
+        long as a task runs.
+        """
+        absence = evolve(absence_of(context), is_due=True)
+        last = LastLook()
+        reason = "another operation changes the cluster"
+        stayed: list[int] | None = None
+
+        async def look() -> str:
+            nonlocal last, reason, stayed
+            self.connection.ssh_logins.forget()
+            try:
+                facts = await self._survey(context)
+                due = _as_it_is(absence, facts)
+                facts = await self._patient_reader.add_to(facts, due)
+            except ClusterFailed as exc:
+                reason = str(exc)
+                raise
+            stayed = [one.vmid for one in facts.guests] if facts.knows_guests else None
+            last = LastLook(conditions.check(due, facts), voters.required(due, facts))
+            found = conditions.obstacles(last.checks, context.safeguards)
+            if any(one.name == tasks.NAME and one.waits for one in found):
+                patience.deadline = trio.current_time() + seconds
+            return " ".join(map(conditions.explained, found))
+
+        async def obstacle(changing: frozenset[str]) -> str | None:
+            nonlocal reason
+            if not (reason := await look()) and also is not None:
+                stale_at = trio.current_time() + FRESH_SECONDS
+                if not (reason := await also() or "") and trio.current_time() > stale_at:
+                    reason = await look()
+            return reason or None
+
+        def passed(change: Change) -> None:
+            if stayed is not None:
+                safeguards.set_stayed(change.db, context.operation.id, stayed)
+            begin(change)
+
+        with trio.move_on_after(seconds) as patience:
+            await self.lock.acquire(context.operation, obstacle, passed)
+            return last
+        raise DeadlinePassed(
+            f"The cluster could not do without {context.node} within {duration(seconds)}: {reason}"
+        )
+
+    async def wait_for_turn(self, context: OperationContext, earlier: Callable[[Db, Operation], str]) -> None:
+        """`earlier` says for which other operation it waits."""
+        reported = ""
+        while True:
+            changed = context.fleet.change_signal.next()
+            if not (reason := context.fleet.store.read(lambda db: earlier(db, context.operation))):
+                return
+            if reason != reported:
+                reported = reason
+                await context.report(Event.OPERATION_WAITS, reason)
+            await changed.wait()
+
+    async def wait_for_tasks(self, context: OperationContext) -> None:
+        """A backup locks its guests, so that neither HA nor provd can move them. Raises `ClusterFailed`."""
+        absence, pauses, reported = evolve(absence_of(context), guests=Guests.STAY), Pauses(POLL_SECONDS), ""
+        while True:
+            try:
+                facts = await self._survey(context)
+            except ClusterFailed as exc:
+                if not reported or isinstance(exc, LoginRefused):
+                    raise
+                await pauses.wait()  # One failed read does not end a wait of hours.
+                continue
+            if facts.member_survey is None or not (facts.member_survey.tasks or facts.away.receiving):
+                return
+            check = tasks.tasks(absence, await self._patient_reader.add_to(facts, absence))
+            if check is None or not check.waits:
+                return
+            if check.message != reported:
+                reported = check.message
+                await context.report(Event.OPERATION_WAITS, reported)
+            await pauses.wait()
+
+    async def require_safe_drain(self, context: OperationContext) -> None:
+        """Before HA moves the services of the node away. Raises `ClusterFailed`."""
+        if await self._copies(context, avoid=context.node) or context.fleet.store.read(Away.read).old_volumes:
+            absence = absence_of(context)
+            facts = await self._patient_reader.add_to(await self._survey(context), absence)
+            # By now, HA ignores the services that are to be shut down.
+            if check := protected_volumes.moved_by_ha(evolve(absence, shuts_down=False), facts):
+                raise ClusterFailed(check.message, advice=[check.advice])
+
+    async def require_safe_return(self, context: OperationContext) -> None:
+        """Before HA moves services back, or to the node that their rule prefers. Raises `ClusterFailed`."""
+        admin, node, password = self.reader.admin, context.node, context.password
+        copies = await self._copies(context, avoid=node)
+        if not (here := [one for one in copies if one.node.lower() == node.lower()]):
+            return
+        started = {one.vmid: one.node for one in await admin.services(password) if not one.stays}
+        coming = started.keys() & await admin.displaced_from(node, password)
+        if found := [one for one in here if one.vmid in coming]:
+            raise ClusterFailed(conditions.explained(protected_volumes.overwritten_by_ha(found)))
+        await self._require_no_failback(context, here, started)
+
+    async def require_safe_start(self, context: OperationContext, vmid: int, node: str) -> None:
+        """Before HA starts this guest on `node`. A dead node may return. Raises `ClusterFailed`."""
+        await self._require_no_failback(context, await self._copies(context, avoid=""), {vmid: node})
+
+    async def _require_no_failback(
+        self, context: OperationContext, copies: Sequence[protected_volumes.Copy], homes: Mapping[int, str]
+    ) -> None:
+        if copies := [one for one in copies if one.vmid in homes]:
+            rules = await self.reader.admin.affinities(context.password)
+            if check := protected_volumes.preferred_by_ha(copies, homes, rules):
+                raise ClusterFailed(conditions.explained(check))
+
+    async def _copies(self, context: OperationContext, *, avoid: str) -> Sequence[protected_volumes.Copy]:
+        """An operator can override that the jobs are unknown, unless provd has set a copy aside."""
+        before = context.fleet.store.read(Away.read)
+        try:
+            jobs = await self.reader.admin.replication_jobs(context.password, avoid=avoid)
+        except ClusterFailed:
+            if before.set_aside:
+                raise
+            return ()
+        return protected_volumes.behind_jobs(jobs, before | context.fleet.store.read(Away.read))
+
+    async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
+        """Before provd changes Ceph. Returns the OSDs of the node. Raises `DeadlinePassed`."""
+        absence, pauses, reason = evolve(absence_of(context), is_due=True), Pauses(POLL_SECONDS), ""
+        with trio.move_on_after(CEPH_SECONDS):
+            while True:
+                try:
+                    facts = await self._survey(context)
+                    answer = await self._patient_reader.ceph(facts, absence)
+                    if not answer.objection:
+                        return answer.osds
+                    problem = ceph.objection(facts, answer)
+                except LoginRefused:
+                    raise
+                except ClusterFailed as exc:
+                    problem = str(exc)
+                if not reason:  # Later ones only have other numbers.
+                    await context.report(Event.OPERATION_WAITS, f"waiting for Ceph: {problem}")
+                reason = problem
+                await pauses.wait()
+        raise DeadlinePassed(
+            f"Timed out after {duration(CEPH_SECONDS)}. {reason}", advice=["Check `ceph status`."]
+        )
+
+    async def next_moves(self, context: OperationContext, refusals: Refusals) -> Sequence[Placement]:
+        """The guests that still have to go, once none of them is busy. Raises `ClusterFailed`."""
+        absence, pauses, reported = absence_of(context), Pauses(POLL_SECONDS), ""
+        deadline = trio.current_time() + MIGRATION_SECONDS
+        while True:
+            facts = await self._survey(context)
+            check = None if facts.knows_guests else guests(absence, facts)
+            if check is not None and not conditions.is_overridden(check, context.safeguards):
+                raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
+            if all(absence.gives_up(one.vmid) for one in facts.guests):
+                return ()
+            facts = await self._patient_reader.add_to(facts, absence)
+            plan, running = plan_guests(absence, facts, refusals, after_ha=True), tasks.tasks(absence, facts)
+            unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, str)]
+            if plan.left and (check := guests(absence, facts)) is not None:
+                raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
+            if unread:
+                raise ClusterFailed(f"provd could not read where the guests have their disks: {unread[0]}")
+            busy = listed([one.label for one in plan.busy])
+            if running is not None and running.waits and (busy or plan.moves):
+                event, reason = Event.OPERATION_WAITS, running.message
+                deadline = trio.current_time() + MIGRATION_SECONDS
+            elif not busy:
+                return plan.moves
+            elif trio.current_time() < deadline:
+                event, reason = Event.GUEST_MOVES, f"waiting for the migration of {busy} to end"
+            else:
+                raise ClusterFailed(f"These guests are still locked: {busy}")
+            if reason != reported:
+                reported = reason
+                await context.report(event, reason)
+            await pauses.wait()
+
+    async def guests_to_shut_down(self, context: OperationContext) -> Sequence[Guest]:
+        """Before any guest has moved. Raises `ClusterFailed`."""
+        absence, departure = absence_of(context), context.departure
+        if departure is not None and not departure.drain:
+            absence = evolve(absence, guests=Guests.STAY)
+        facts = await self._patient_reader.add_to(await self._survey(context), absence)
+        if (check := guests(absence, facts)) is not None and check.blocks:
+            raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
+        return plan_guests(absence, facts).shut_down
+
+    async def may_be_off(self, context: OperationContext) -> frozenset[str]:
+        """The other nodes that are in maintenance. Raises `ClusterFailed`."""
+        read = partial(context.fleet.store.read, partial(Away.read, except_for=context.operation.id))
+        before = read()
+        member = await self.connection.member(context.password, avoid={context.node})
+        listed_by_ha = await read_ha_maintenance(member)
+        return without((before | read()).may_be_off(listed_by_ha), [context.node])
+
+    async def has_vote_to_spare(self, context: OperationContext) -> bool:
+        """Whether the others keep their quorum if the node drops out now. Raises `ClusterFailed`."""
+        off = await self.may_be_off(context)
+        changing = context.fleet.store.read(partial(Away.read, except_for=context.operation.id)).changing
+        cluster = await self.reader.admin.cluster(context.password)
+        return quorum_without(cluster, context.node, changing, off, can_lower_expected=False).allows_change
+
+    @property
+    def _patient_reader(self) -> AbsenceReader:
+        return evolve(self.reader, seconds=ASK_SECONDS)
+
+    async def _survey(self, context: OperationContext) -> AbsenceFacts:
+        """The facts from the API and the database. Raises `ClusterFailed`."""
+        read, away = context.fleet.store.read, partial(Away.read, except_for=context.operation.id)
+        before = read(away)
+        may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
+        avoid = self.reader.admin.witness_avoids(context.node) if may_be_alone else context.node
+        survey = await self.connection.survey(context.password, avoid={avoid}, node_details=False)
+        facts = AbsenceFacts(
+            name=context.node,
+            survey=survey,
+            credentials=Credentials(
+                password=context.password is not None, token=True, ssh_key=self.reader.admin.key is not None
+            ),
+            away=before | read(away),
+            in_transit=read(unfinished_steps.guests_in_transit),
+        )
+        if facts.member is None:
+            raise ClusterFailed(f"the cluster no longer lists {context.node}: cancel this, and start again")
+        return facts

@@ -1,0 +1,275 @@
+"""Whether all guests and HA services of the node can go, or can stay without harm."""
+
+from collections.abc import Callable, Collection, Sequence
+
+from attrs import evolve
+
+from provd.cluster.drain.placement import Placement, Way
+from provd.cluster.drain.plan import GuestPlan, plan_guests
+from provd.cluster.ok_to_stop.data_locations import Places
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
+from provd.domain.cluster.cluster import Guest
+from provd.domain.guests.final_backup import SitOut
+from provd.domain.operations import Guests
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.wording import counted, listed
+from provd.proxmox.read.fencing import Fencing
+
+MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
+MOVE_BY_HAND = "Migrate them to other nodes first, or run `provd cluster connect` so that provd can."
+ALLOW_RESTART = (
+    "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
+    "cleanly, migrates them and starts them. Or migrate them yourself first."
+)
+SHUT_DOWN = (
+    "To turn them off meanwhile, select “Guests that cannot migrate at all may be shut down” "
+    "(`--shut-down-guests`). provd starts them again."
+)
+BACK_UP = (
+    "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`): provd shuts them down, "
+    "backs up what is erased, and brings them back. A rollout cannot, so rebuild this node by itself."
+)
+NO_TARGET = "Start another node, or end its HA maintenance. Replace a node that is dead."
+UNTIE = (
+    "A guest that only needs a PCI or USB device can migrate once it is off. To let the others migrate, "
+    "remove the cause as in `provd manual guests`, and check again."
+)
+
+
+def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """A check that blocks names the guests that an override gives up. The others still move."""
+    survey = facts.member_survey
+    if isinstance(facts.survey, str) or (survey is not None and survey.guests is None):
+        return _unread(absence, facts)
+    if survey is None or survey.guests is None:
+        return None
+    if not facts.guests:
+        return ok(
+            "guests", f"{facts.name} has no guests.", f"{counted(survey.guests, 'guest')} in the cluster"
+        )
+    plan = plan_guests(absence, facts)
+    check = _not_moved(absence, facts, plan.left) if plan.left else _moved(absence, facts, plan)
+    if check is not None and check.blocks and not absence.leaves:
+        can_choose = absence.purpose is Purpose.RESTART and not absence.shuts_down and check.guests
+        if can_choose and any(one.way is Way.STAYS for one in plan.moves):
+            return evolve(check, advice=f"{SHUT_DOWN} {check.advice}".rstrip())
+        more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
+        return evolve(check, advice=f"{check.advice} {more}".lstrip())
+    if (
+        check
+        and check.blocks
+        and absence.sit_out is None
+        and not absence.is_due
+        and immovable(absence, facts)
+    ):
+        return evolve(check, advice=f"{BACK_UP} {check.advice}".rstrip())
+    return check
+
+
+def immovable(absence: Absence, facts: AbsenceFacts) -> Sequence[Guest]:
+    """The guests that only get through a rebuild if they sit it out."""
+    if absence.purpose is not Purpose.REBUILD or (absence.guests is Guests.STAY and facts.targets):
+        return ()
+    moving = Guests.chosen(move=absence.guests is not Guests.STAY, restart=True)
+    return plan_guests(evolve(absence, guests=moving, sit_out=SitOut()), facts).sitting_out
+
+
+def shut_down_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    if not (down := plan_guests(absence, facts).shut_down):
+        return None
+    names = listed([one.label for one in down], 20)
+    return ok(
+        "shut down", f"These guests cannot migrate, so they are off while {facts.name} restarts: {names}."
+    )
+
+
+def stopped_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    if not (staying := plan_guests(absence, facts).staying):
+        return None
+    safe = ", and none of their disks is erased" if absence.erases else ""
+    message = f"These stopped guests stay{safe}: {listed([str(one.vmid) for one in staying], 20)}."
+    places = Places(absence, facts)
+    uses = [use for one in staying for use in places.uses(one)] if absence.erases else []
+    images = [f"{use.name} of {use.guest.vmid}" for use in uses if use.storage and places.is_lost(use.place)]
+    links = [f"{use.name} of {use.guest.vmid}" for use in uses if use.is_linked and use.place.is_kept]
+    if images:
+        message += f" Their CD images are erased: {listed(images, 20)}."
+    if links:
+        message += f" These are behind symbolic links, which may be erased: {listed(links, 20)}."
+    if images or links:
+        return warning("stopped guests", message, advice="The guests only start again once those are back.")
+    return ok("stopped guests", message)
+
+
+def _unread(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    is_unread = isinstance(facts.survey, str)
+    if absence.given_up is None or (is_unread and facts.last_guests is None):
+        return None
+    message = f"provd could not read the guests of {facts.name}."
+    if is_unread:
+        check = unknown("guests", message, "no guest is migrated", "Run `provd cluster check`.")
+    else:
+        check = facts.unreadable("guests", message, "guests")
+    return with_last_guests(check, facts.last_guests or ())
+
+
+def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
+    """For a check that could not look. Whoever overrides it gives them up."""
+    known = f" These guests were last seen on it: {listed([one.label for one in last], 20)}." if last else ""
+    return evolve(check, message=check.message + known, guests=tuple(last))
+
+
+def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> Check:
+    name, names = facts.name, listed([one.described for one in left])
+    evidence = listed([one.described for one in left], 20)
+    if facts.is_only_node:
+        message = f"{name} is the only node, so its guests cannot migrate: {names}."
+        check = blocked("guests", message, evidence)
+    elif facts.moves_guests(absence) and not facts.targets:
+        check = blocked("guests", f"No other node can take the guests of {name}.", evidence, NO_TARGET)
+    elif facts.moves_guests(absence):
+        advice = f"Make sure that provd can log in to {name} over SSH, then check again."
+        message = f"provd could not ask {name} whether its guests can migrate."
+        check = unknown("guests", message, str(facts.migrations), advice)
+    elif absence.purpose is Purpose.REBUILD and not facts.is_online:
+        advice = f"Start it, so that they can migrate. If it is dead, replace it instead. {MAY_STAY_OFF}."
+        message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
+        check = blocked("guests", message, evidence, advice)
+    elif absence.purpose is Purpose.REBUILD and not absence.is_due:
+        count, running = counted(left, "guest"), sum(one.status == "running" for one in left)
+        advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
+        check = blocked(
+            "guests",
+            f"{count} would be lost with the local disks, {running} of them running: {names}.",
+            evidence,
+            advice if facts.targets else NO_TARGET,
+        )
+    elif not facts.is_online:
+        advice = f"Start it, so that its guests can migrate. {MAY_STAY_OFF}."
+        if absence.purpose is Purpose.REMOVAL:
+            advice += " Or remove it without erasing its disks."
+        check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
+    else:
+        state = "is in maintenance, but has" if facts.in_maintenance else "has"
+        advice = "Migrate them to other nodes." if facts.credentials.ssh_key else MOVE_BY_HAND
+        check = blocked("guests", f"{name} {state} guests: {names}.", evidence, advice)
+    return evolve(check, guests=tuple(left))
+
+
+def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | None:
+    places = [f"{one.guest.described} {one.way}{one.target and ' to '}{one.target}" for one in plan.moves]
+    evidence = listed(places, 20)
+    stuck = [one for one in plan.moves if one.way is Way.STAYS]
+    restarting = [one for one in plan.moves if one.way is Way.RESTARTS]
+    unallowed = [] if absence.guests is Guests.RESTART else restarting
+    if stuck or unallowed:
+        messages, advice = [], []
+        if stuck:
+            messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
+            advice.append(
+                UNTIE if absence.leaves else "To let them migrate, remove the cause, and check again."
+            )
+        if unallowed:
+            messages.append(f"These guests must restart to migrate to another node: {_reasons(unallowed)}.")
+            advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)
+        check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
+        return evolve(check, guests=tuple(one.guest for one in (*stuck, *unallowed)))
+    moving = [*(one.guest for one in plan.moves), *plan.busy]
+    if not moving:
+        return None
+    back = "" if absence.purpose is Purpose.REMOVAL else ", and back afterwards"
+    message = f"provd first migrates {counted(moving, 'guest')} to other nodes{back}."
+    if restarting:
+        message += f" These restart each time: {_reasons(restarting)}."
+    if plan.busy:
+        busy = listed([one.label for one in plan.busy])
+        message += (
+            f" These are locked by a task, so provd only checks afterwards that they can migrate: {busy}."
+        )
+    for one in plan.moves:
+        if one.missing:
+            message += (
+                f" {one.guest.described} cannot start while on {one.target}, which lacks {one.missing}."
+            )
+    if any(one.missing for one in plan.moves):
+        return warning("guests", message, evidence, "To avoid that, migrate them yourself first.")
+    if plan.busy:
+        return warning("guests", message, evidence)
+    return evolve(_as_asked(absence)("guests", message, evidence), routine=True)
+
+
+def _as_asked(absence: Absence) -> Callable[[str, str, str], Check]:
+    """Whoever asks for a restart expects that its guests move."""
+    return ok if absence.purpose is Purpose.RESTART else warning
+
+
+def _reasons(placements: Collection[Placement]) -> str:
+    return "; ".join(f"{one.guest.described}, because {one.reason}" for one in placements)
+
+
+def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    name = facts.name
+    if (survey := facts.member_survey) is None or absence.given_up is None:
+        return None
+    if survey.ha_services is None:
+        return facts.unreadable("ha", f"provd could not read the HA services of {name}.", "ha_services")
+    here = [
+        one for one in survey.ha_services if facts.is_this_host(one.node) and not absence.gives_up(one.vmid)
+    ]
+    if (absence.shuts_down or absence.sit_out) and not absence.is_due:  # provd takes these from HA first.
+        plan = plan_guests(absence, facts)
+        down = {one.vmid for one in (*plan.shut_down, *plan.sitting_out)}
+        here = [one for one in here if one.vmid not in down]
+    moving = [one for one in here if not one.stays]
+    evidence, count = listed([str(one) for one in here], 20), counted(moving, "HA service")
+    staying = listed([str(one) for one in here if one.stays])
+    stay = staying and f"HA maintenance only migrates started services. These stay: {staying}."
+    if not moving:
+        if absence.purpose is not Purpose.REBUILD:
+            return None
+        if here:
+            advice = "" if facts.is_only_node else "To keep their guests, migrate them manually first."
+            return warning("ha", stay, evidence, advice)
+        if absence.guests is not Guests.STAY and not facts.credentials.ssh_key:
+            message = "Without an SSH key, provd cannot put it into HA maintenance."
+            return warning("ha", f"{name} has no HA services. {message}")
+        everywhere = counted(survey.ha_services, "HA service")
+        return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
+    if absence.is_due:
+        return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Migrate them to other nodes.")
+    if facts.is_only_node:
+        advice = SHUT_DOWN if absence.purpose is Purpose.RESTART else "Shut their guests down first."
+        message = f"{name} runs {count}, and is the only node."
+        return blocked("ha", message, evidence, "" if absence.leaves else advice)
+    if facts.fencing is Fencing.DISARMED:
+        message = f"{name} runs {count}, but HA is disarmed, so it migrates nothing."
+        return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")
+    if absence.guests is Guests.STAY:
+        message = f"{name} runs {count}. HA would treat them as failed and restart them on other nodes."
+        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Migrate them to other nodes."
+        return blocked("ha", message, evidence, advice)
+    if not facts.is_online:
+        return blocked("ha", f"{name} has {count} and is offline, so HA cannot migrate anything.", evidence)
+    if not facts.credentials.ssh_key:
+        return blocked(
+            "ha",
+            f"{name} runs {count}, and provd needs an SSH key to put it into HA maintenance.",
+            evidence,
+            f"Run `provd cluster connect`, or run `ha-manager crm-command node-maintenance enable "
+            f"{name}` on a node and check again after they have migrated.",
+        )
+    if not facts.targets:
+        message = "no other node can take over: all are offline, in maintenance or being rebuilt"
+        return blocked("ha", f"{name} runs {count}, but {message}.", evidence, NO_TARGET)
+    for rule in survey.ha_rules or ():
+        bound = sorted({one.sid for one in moving} & set(rule.binds))
+        if bound and not any(map(rule.allows, facts.targets)):
+            return impossible(
+                "ha",
+                f"The HA rule {rule.id} binds {listed(bound)} to {name}, so HA cannot migrate it.",
+                evidence,
+                f"Allow another node in the rule {rule.id}, or stop the service first.",
+            )
+    message = f"provd first puts {name} into HA maintenance, which migrates {count} to other nodes. {stay}"
+    return evolve(_as_asked(absence)("ha", message.rstrip(), evidence), routine=not stay)

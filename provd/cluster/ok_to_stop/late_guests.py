@@ -1,0 +1,37 @@
+"""The look before an erasure: a member can get guests after the gate, until it is offline."""
+
+import trio
+
+from provd.domain.errors import CannotInstall, ClusterFailed
+from provd.domain.text.wording import listed
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.context import OperationContext
+
+ASK_SECONDS = 10.0
+"""The installer waits for its answer file meanwhile."""
+
+
+async def require_no_arrivals(admin: ClusterAdmin, context: OperationContext) -> None:
+    """Raises `CannotInstall` if the node has a guest that the gate has not seen.
+
+    Raises `ClusterFailed` if that is unknown and the node is still listed. provd does not strand one that it
+    has removed: the removal has logged the guests that it found.
+    """
+    wanted, departure = context.safeguards, context.departure
+    if departure is None or wanted.stayed is None or not wanted.no_guests:
+        return
+    guests, problem = None, f"no response within {ASK_SECONDS:.0f} s"
+    with trio.move_on_after(ASK_SECONDS):
+        try:
+            guests = await admin.guests(context.password, avoid=context.node)
+        except ClusterFailed as exc:
+            problem = str(exc)
+    if guests is None and (context.must_leave or departure.keep_entry):
+        raise ClusterFailed(f"provd could not check that {context.node} has no new guests: {problem}")
+    known = wanted.stayed | wanted.given_up
+    here = (one for one in guests or () if one.node.lower() == context.node.lower())
+    if arrived := [one.label for one in here if one.vmid not in known]:
+        raise CannotInstall(
+            f"Nothing was erased. These guests came to {context.node} after the checks: {listed(arrived)}.",
+            advice=["Start its old system, and migrate them or copy their disks. Then try again."],
+        )

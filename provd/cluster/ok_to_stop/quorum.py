@@ -1,0 +1,285 @@
+"""Whether the other members keep their quorum, with the votes of all nodes that may be off taken away."""
+
+from collections.abc import Collection
+
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.replies import Votes
+from provd.cluster.ok_to_stop.voters import Dependent, dependent
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
+from provd.domain.cluster.cluster import Cluster, Survey
+from provd.domain.cluster.quorum import Quorum, quorum_without
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.wording import listed
+from provd.proxmox.read.fencing import Fencing
+from provd.proxmox.read.qdevice import without_vote
+
+NO_QUORUM = "fencing"
+"""The name of the check that a restart only has if it costs the quorum."""
+MORE_VOTES = "Add a vote: another node or a QDevice."
+SUSPEND_HA = "mv /etc/pve/ha/resources.cfg /etc/pve/ha/resources.cfg.off"
+"""Unlike `ha-manager remove`, it keeps the options and rules of the services."""
+RESUME_HA = "mv /etc/pve/ha/resources.cfg.off /etc/pve/ha/resources.cfg"
+REMOVE_QDEVICE = (
+    "run `pvecm qdevice remove` while all nodes are online. Two nodes then lose their quorum if either one "
+    "fails, and HA resets the other."
+)
+
+
+def maintenance(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """Without this list, the votes cannot be counted."""
+    return unread_maintenance(facts)
+
+
+def unread_maintenance(facts: AbsenceFacts) -> Check | None:
+    if (survey := facts.member_survey) is None or survey.ha_maintenance is not None:
+        return None
+    message = "provd could not read which nodes are in HA maintenance."
+    return facts.unreadable("maintenance", message, "ha_maintenance")
+
+
+def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """While the member is away and not removed. The expected votes are only lowered for one that leaves."""
+    survey, cluster, rest = facts.member_survey, facts.cluster, facts.rest
+    if survey is None or survey.cluster is None or cluster is None or rest is None:
+        return None
+    name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}
+    lost = dependent(absence, facts)
+    cluster = lost.taken_from(cluster)
+    votes = (
+        f"{cluster.votes_without(absent)} of {cluster.expected_votes} votes remain, {cluster.quorum} needed"
+    )
+    can_lower = absence.leaves and not absence.keep_entry and facts.credentials.ssh_key
+    found = quorum_without(
+        survey.cluster, name, facts.others_away, facts.others_off, can_lower_expected=can_lower
+    )
+    if lost.reasons and found is not Quorum.NONE and cluster.spare_votes(absent) < 0:
+        if cluster.spare_votes({name, *facts.others_off}) < 0:
+            return _takes_votes_along(name, lost, votes)
+        found = Quorum.BUSY
+    match found:
+        case Quorum.KEPT if _corosync_objects(facts, survey.cluster, absent):
+            message = f"corosync has no votes to spare for {name}, although the API shows enough."
+            return waiting("quorum", message, votes, "Check `pvecm status`.")
+        case Quorum.KEPT if spare := cluster.spare_votes(absent):
+            plural = "vote" if spare == 1 else "votes"
+            return ok("quorum", f"Quorum holds with {spare} {plural} to spare while {name} is away.", votes)
+        case Quorum.KEPT:
+            result = warning if absence.leaves else ok
+            return result("quorum", f"Quorum holds with no votes to spare while {name} is away.", votes)
+        case Quorum.BRIEFLY_LOST:
+            return warning(
+                "quorum",
+                f"{listed([node.name for node in rest.nodes])} will have no quorum for a few seconds when "
+                f"{name} leaves, until provd lowers the expected votes ({_lower_expected(rest)}).",
+                votes,
+                f"Restart no node while {name} is off: it would start no guest." if absence.is_move else "",
+            )
+        case Quorum.BUSY:
+            return waiting(
+                "quorum", f"{name} {after_others(facts, 'leave' if absence.leaves else 'go')}", votes
+            )
+        case Quorum.VOTE_EXPECTED | Quorum.LAST_MEMBER if facts.away.returning and not absence.leaves:
+            back = listed(sorted(facts.away.returning))
+            return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
+        case Quorum.LAST_MEMBER if absence.restores_cluster and facts.is_only_node:
+            message = f"{name} is the only node. provd saves the cluster's configuration, and restores it."
+            return ok("quorum", message, votes)
+        case Quorum.LAST_MEMBER if absence.purpose is Purpose.RESTART:
+            return ok("quorum", f"{name} is the only node.", votes)
+        case Quorum.VOTE_EXPECTED if _goes_without_quorum(absence, facts):
+            if facts.others_away:
+                return waiting("quorum", f"{name} {after_others(facts, 'go')}", votes)
+            return warning(
+                "quorum",
+                f"{listed([node.name for node in rest.nodes])} has no quorum for the minutes in which {name} "
+                "restarts. Its guests keep running, but none can be started, changed or backed up.",
+                votes,
+            )
+        case Quorum.NONE:
+            advice = regain_quorum(cluster)
+            is_pair = len(rest.nodes) == 1 and not cluster.qdevice_votes
+            if absence.purpose is Purpose.REMOVAL and is_pair and not facts.is_online:
+                advice += (
+                    f" To remove {name} anyway, switch it off for good, and run {_lower_expected(rest)} on "
+                    f"{rest.nodes[0].name}: HA may then start its guests there."
+                )
+            return impossible("quorum", "The cluster has no quorum.", votes, advice)
+        case Quorum.LAST_MEMBER if absence.purpose is Purpose.REBUILD:
+            return impossible(
+                "quorum",
+                f"{name} is the only node of its cluster, so it can only come back from backups.",
+                votes,
+                "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
+                "saves and restores the cluster's configuration.",
+            )
+    why, advice = _loss(found, absence, facts, rest)
+    return impossible(
+        "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
+    )
+
+
+def regain_quorum(cluster: Cluster) -> str:
+    missing = listed([*cluster.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
+    advice = f"Bring {missing or 'nodes'} back until `pvecm status` says Quorate: Yes. {MAY_STAY_OFF}."
+    return f"{advice} Replace a node that is dead." if cluster.offline else advice
+
+
+def reinstall_only_node(name: str) -> str:
+    return (
+        f"To reinstall the only node, run `provd host rebuild {name} --back-up-guests`. For a new disk or "
+        f"machine, or with a USB stick, run `provd host move {name} --back-up-guests`."
+    )
+
+
+def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
+    advice = "Migrate that guest to another node first, or add a node."
+    if lost.qdevice:
+        advice = (
+            f"Move the QDevice, or the router before it, to a machine that works without {name}. Or run "
+            "`pvecm qdevice remove`: a cluster of two then has no quorum while one node is off."
+        )
+    message = f"The cluster would lose its quorum while {name} is away: {'; '.join(lost.reasons)}."
+    return impossible("quorum", message, votes, advice)
+
+
+def _goes_without_quorum(absence: Absence, facts: AbsenceFacts) -> bool:
+    """Whether the others could never do without its vote, as in a cluster of two. A restart goes ahead."""
+    cluster = facts.cluster
+    if absence.purpose is not Purpose.RESTART or cluster is None or facts.others_off:
+        return False
+    return quorum_without(cluster, facts.name, (), (), can_lower_expected=False) is Quorum.VOTE_EXPECTED
+
+
+def unexpected_restart(facts: AbsenceFacts, advice: str) -> Check | None:
+    """For an update that only restarts the member if a package requests that."""
+    if facts.rest is None or not _goes_without_quorum(Absence(purpose=Purpose.RESTART), facts):
+        return None
+    return warning(
+        "quorum",
+        f"If a package requests a restart of {facts.name}, "
+        f"{listed([node.name for node in facts.rest.nodes])} has no quorum for those minutes.",
+        advice=advice,
+    )
+
+
+def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """HA resets a member a minute after it has lost its quorum."""
+    if not _goes_without_quorum(absence, facts):
+        return None
+    match facts.fencing:
+        case Fencing.UNUSED | Fencing.DISARMED:
+            return ok(NO_QUORUM, "HA resets no node while the cluster has no quorum.")
+        case Fencing.ARMED if absence.is_due:
+            return waiting(NO_QUORUM, "HA is still armed.", advice="Look at `ha-manager status`.")
+        case Fencing.ARMED:
+            return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no node.")
+        case Fencing.GOING_IDLE:
+            message = "HA has no services, but keeps its watchdog for up to 15 minutes. The restart waits."
+            return waiting(NO_QUORUM, message)
+        case Fencing.ALWAYS_ARMED:
+            return impossible(
+                NO_QUORUM,
+                f"HA would reset the other nodes while {facts.name} restarts, because they have no "
+                "quorum. It can only be disarmed from Proxmox VE 9.2 on.",
+                advice=f"{MORE_VOTES} Or run `{SUSPEND_HA}` on one node and try again: the guests keep "
+                f"running without HA. After the last restart, run `{RESUME_HA}`.",
+            )
+    return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
+
+
+def _corosync_objects(facts: AbsenceFacts, cluster: Cluster, absent: Collection[str]) -> bool:
+    leaving = cluster.votes_without() - cluster.votes_without(absent)
+    return isinstance(facts.votes, Votes) and facts.votes.spare < leaving
+
+
+def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -> tuple[str, str]:
+    """The reason and the advice."""
+    could_restart = found is Quorum.VOTE_EXPECTED and absence.purpose is Purpose.RESTART
+    if found is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
+        return in_maintenance(facts.others_off)
+    if found is Quorum.MEMBERS_OFFLINE:
+        return (
+            f"{_are(rest.offline)} offline",
+            f"Bring {listed(rest.offline)} back first, or replace a dead one. {MAY_STAY_OFF}.",
+        )
+    if found is Quorum.QDEVICE_OFFLINE:
+        return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"
+    if found is Quorum.LAST_MEMBER:
+        advice = "Let another node join first."
+        if absence.purpose is Purpose.REMOVAL:
+            advice += (
+                f" `provd host remove {facts.name} --cluster keep` removes it from provd only, with its "
+                "saved settings."
+            )
+        return "it is the only node", advice
+    if not absence.leaves:
+        return "the others have too few votes", MORE_VOTES
+    if absence.keep_entry:
+        return "its entry is kept, so its vote stays expected", "Rebuild it without `keep_entry`."
+    return (
+        "provd needs its SSH key to lower the expected votes",
+        "Run `provd cluster connect`, or add a vote: another node or a QDevice. To remove "
+        f"{facts.name} manually, switch it off, then run {_lower_expected(rest)} and "
+        f"`pvecm delnode {facts.name}` on {rest.nodes[0].name}.",
+    )
+
+
+def in_maintenance(nodes: Collection[str]) -> tuple[str, str]:
+    """Why their votes do not count, and what to do."""
+    names = sorted(nodes)
+    return (
+        f"{_are(names)} in maintenance and may be switched off",
+        f"End the maintenance of {listed(names)} first: `provd host maintenance {names[0].lower()} off`.",
+    )
+
+
+def after_others(facts: AbsenceFacts, action: str) -> str:
+    changing = listed(sorted(facts.others_away))
+    return f"will {action} after provd has finished with {changing}: until then, there are no votes to spare."
+
+
+def _are(names: Collection[str]) -> str:
+    return f"{listed(names)} {'is' if len(names) == 1 else 'are'}"
+
+
+def _lower_expected(rest: Cluster) -> str:
+    return f"`pvecm expected {rest.votes_without()}`"
+
+
+def qdevice(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """Whether all other members get the vote of the QDevice. It also applies to a host that joins."""
+    survey, votes = facts.survey, facts.votes
+    if (
+        not isinstance(survey, Survey)
+        or (cluster := survey.cluster) is None
+        or facts.is_only_struck_out(absence)
+    ):
+        return None
+    if "qdevice_votes" in survey.unseen:
+        return facts.unreadable("qdevice", "provd could not check for a QDevice.", "qdevice_votes")
+    if isinstance(votes, str):
+        message = "provd could not ask corosync for its votes and its QDevice."
+        return unknown("qdevice", message, votes, "Run `provd cluster check`.")
+    if not cluster.qdevice_votes:
+        if votes is None or not votes.qdevice:
+            return None
+        message = f"The cluster has a QDevice that {survey.asked} does not report, so its votes are unknown."
+        return impossible("qdevice", message, advice=f"Start corosync-qdevice there, or {REMOVE_QDEVICE}")
+    share = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
+    if absence.purpose is Purpose.REMOVAL and facts.is_online:
+        # Proxmox VE can only remove it while all members are online.
+        message = f"The QDevice is set up for a cluster with {facts.name}."
+        return blocked("qdevice", message, share, f"First {REMOVE_QDEVICE}")
+    if not cluster.qdevice_online:
+        return blocked(
+            "qdevice", "The QDevice is not connected.", share, "Start corosync-qnetd on its server."
+        )
+    if votes is None or not (lacking := without_vote(cluster.without_node(facts.name), votes.qdevice_voters)):
+        return None
+    result = (
+        waiting
+        if {name.lower() for name in lacking} <= {one.lower() for one in facts.others_away}
+        else blocked
+    )
+    message = f"The QDevice does not vote for {listed(lacking)}."
+    return result("qdevice", message, share, "Check `systemctl status corosync-qdevice` there.")

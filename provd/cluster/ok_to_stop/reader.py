@@ -1,0 +1,146 @@
+"""Asks the members over SSH what the API does not know. A failed question leaves its reason in the facts."""
+
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
+from typing import Any, TypeVar
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.final_backup import commands as final_backup
+from provd.cluster.final_backup.plan import BackupPlan
+from provd.cluster.ok_to_stop import replies
+from provd.cluster.ok_to_stop.ceph import ask_ceph, runs_ceph
+from provd.cluster.ok_to_stop.data_locations import Places
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, BackupRules, CephAnswer, Purpose
+from provd.cluster.ok_to_stop.replies import NodeView, Votes
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read.backups import read_id_rules
+from provd.proxmox.read.cache import once_per_dry_run
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import Run, read_guests
+
+F = TypeVar("F", bound=AbsenceFacts)
+T = TypeVar("T")
+
+ASK_SECONDS = 30.0
+"""Time limit for one question while an operator waits for the answer."""
+
+
+@frozen(eq=False)
+class AbsenceReader:
+    admin: ClusterAdmin
+    seconds: float = ASK_SECONDS
+
+    async def add_to(self, facts: F, absence: Absence) -> F:
+        """Without an SSH key, the conditions have only the survey."""
+        survey, member, rest = facts.member_survey, facts.member, facts.rest
+        if survey is None or member is None or rest is None or not facts.credentials.ssh_key:
+            return facts
+        found: dict[str, Any] = {"configs": {}}
+        avoid = member.name if rest.nodes else ""
+
+        async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
+            found[field] = await self._answer(work)
+
+        async def note_places() -> None:
+            if survey.guests and absence.given_up is not None:
+                read = partial(self._configs, survey.guests, avoid)
+                await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
+            found["views"] = await self._views(Places(absence, evolve(facts, configs=found["configs"])))
+            if runs_ceph(evolve(facts, views=found["views"])) and absence.purpose is not Purpose.REMOVAL:
+                found["ceph"] = await self.ceph(facts, absence)
+
+        async def note_disks() -> None:
+            if (machine := await self.admin.machine_of(member.name)) is not None:
+                found.update(machine=machine.identity, contents=machine.contents)
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(note_places)
+            if avoid:
+                nursery.start_soon(note, "votes", partial(self._votes, avoid))
+            if absence.purpose is Purpose.RESTART:
+                nursery.start_soon(note, "fencing", partial(self.admin.fencing, member.name))
+            if facts.guests and facts.moves_guests(absence):
+                nursery.start_soon(
+                    note, "migrations", partial(self.admin.migrations, member.name, facts.guests)
+                )
+            if (absence.erased_disks or absence.is_move) and facts.is_online and not facts.contents:
+                nursery.start_soon(note_disks)
+        return await self._add_backups(evolve(facts, **found), absence, member.name)
+
+    async def _add_backups(self, facts: F, absence: Absence, node: str) -> F:
+        if (plan := BackupPlan.of(absence, facts)) is None or not plan.backed_up:
+            return facts
+        room: dict[str, int | str] = {}
+
+        def on(name: str) -> Run:
+            return partial(self.admin.ask, name, seconds=self.seconds)
+
+        async def read_room(storage: str) -> int:
+            nodes = {node, plan.reader(storage)}
+            return min([await final_backup.read_room(on(one), one, storage) for one in nodes])
+
+        async def note_room(storage: str) -> None:
+            room[storage] = await self._answer(partial(read_room, storage))
+
+        async def read_rules() -> BackupRules:
+            excludes = await final_backup.has_exclusions(on(node))
+            return BackupRules(excludes_paths=excludes, next_id=await read_id_rules(on(node)))
+
+        async with trio.open_nursery() as nursery:
+            for storage in (name for name, why in plan.objections.items() if not why):
+                nursery.start_soon(note_room, storage)
+            rules = await self._answer(read_rules)
+        return evolve(facts, backup_room=dict(sorted(room.items())), backup_rules=rules)
+
+    async def ceph(self, facts: AbsenceFacts, absence: Absence) -> CephAnswer:
+        async def ask() -> CephAnswer:
+            async with self.admin.open_node(facts.name) as session:
+                return await ask_ceph(session.run, absence, facts)
+
+        answer = await self._answer(ask) if facts.is_online else f"{facts.name} is offline"
+        return CephAnswer(objection=answer) if isinstance(answer, str) else answer
+
+    async def _votes(self, avoid: str) -> Votes:
+        return replies.parse_votes(await self.admin.run(replies.votes_command(), avoid=avoid))
+
+    async def _configs(self, guests: Sequence[Guest], avoid: str) -> Mapping[int, GuestConfig]:
+        found = await read_guests(partial(self.admin.run, avoid=avoid), "", [one.vmid for one in guests])
+        return {one.vmid: one.config for one in found}
+
+    async def _views(self, places: Places) -> Mapping[str, NodeView | str]:
+        """The node itself is also asked for the paths of other nodes' guests, which may have left files."""
+        facts, survey = places.facts, places.facts.member_survey
+        assert survey is not None, "it is in the cluster"
+        assert survey.cluster is not None, "it is in the cluster"
+        found: dict[str, NodeView | str] = {}
+
+        async def look(node: str, asked: Sequence[str]) -> NodeView:
+            async with self.admin.open_node(node) as session:
+                return replies.parse_view(await session.run(replies.view_command(asked)), asked)
+
+        async def note(node: str, asked: Sequence[str]) -> None:
+            read = partial(look, node, asked)
+            found[node] = await self._answer(lambda: once_per_dry_run(("view", node, *asked), read))
+
+        async with trio.open_nursery() as nursery:
+            for node in (one.name for one in survey.cluster.nodes if one.online):
+                own = [one for one in survey.guests or () if one.node == node]
+                if facts.is_this_host(node):
+                    nursery.start_soon(
+                        note, node, places.questions(survey.guests or ()) + places.server_questions()
+                    )
+                elif asked := places.questions(own):
+                    nursery.start_soon(note, node, asked)
+        return found
+
+    async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | str:
+        with trio.move_on_after(self.seconds):
+            try:
+                return await work()
+            except (ClusterFailed, SshFailed) as exc:
+                return str(exc)
+        return f"no response within {self.seconds:.0f} s"

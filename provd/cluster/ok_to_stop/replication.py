@@ -1,0 +1,64 @@
+"""Whether the replication from and to the node can do without it."""
+
+from attrs import evolve
+
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.domain.checks import Check, blocked, ok, warning
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.text.wording import listed
+
+NAME = "replication"
+
+
+def jobs_of(facts: AbsenceFacts) -> list[ReplicationJob]:
+    """Those from and to the host, if it is a member."""
+    survey = facts.member_survey
+    return [job for job in survey.replication or () if job.involves(facts.name)] if survey else []
+
+
+def deletion(jobs: list[ReplicationJob]) -> str:
+    """The command that removes them, and what it costs."""
+    text = "`pvesr delete JOBID`, which also deletes their replicas."
+    if disabled := listed([job.id for job in jobs if job.disabled]):
+        text += f" The replica of a disabled job ({disabled}) can have newer data, so save what you need."
+    return text
+
+
+def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    survey, cluster, name = facts.member_survey, facts.cluster, facts.name
+    if survey is None or cluster is None or facts.is_only_struck_out(absence):
+        return None
+    if survey.replication is None:
+        return facts.unreadable(NAME, "provd could not read the replication jobs.", "replication")
+    jobs = jobs_of(facts)
+    if not absence.leaves:
+        jobs = [job for job in jobs if not job.disabled or job.id in facts.away.suspended_jobs]
+        if not jobs:
+            return None
+    names, evidence = listed([job.id for job in jobs]), listed([str(job) for job in jobs], 20)
+    if not absence.leaves:
+        message = f"The replicas of these jobs age while {name} is off: {names}."
+        return (ok if absence.purpose is Purpose.RESTART else warning)(
+            NAME, f"{message} provd completes them afterwards."
+        )
+    reachable = {node.name for node in cluster.nodes if node.online or facts.is_this_host(node.name)}
+    last = {job.guest for job in jobs if job.source and job.source not in reachable}
+    last |= {
+        guest.vmid
+        for guest in survey.guests or ()
+        if guest.node not in reachable and (name.lower(), guest.vmid) in facts.away.paused_replicas
+    }
+    if last := {vmid for vmid in last if not absence.gives_up(vmid)}:
+        names = listed([str(vmid) for vmid in sorted(last)])
+        message = f"{name} may have the only copy of these guests, whose node is offline: {names}."
+        advice = "Bring their node back, or recover them from their replicas first."
+        guests = tuple(one for one in survey.guests or () if one.vmid in last)
+        return evolve(blocked(NAME, message, evidence, advice), guests=guests)
+    if jobs and absence.purpose is Purpose.REMOVAL and facts.is_online:
+        # Proxmox VE can only remove a replica while its node is online.
+        advice = f"Remove them first with {deletion(jobs)}"
+        return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
+    if absence.purpose is Purpose.REBUILD and (removing := [job.id for job in jobs if job.removing]):
+        message = f"These replication jobs are being removed: {listed(removing)}."
+        return blocked(NAME, message, evidence, "Wait until `pvesr list` no longer has them.")
+    return None

@@ -1,0 +1,30 @@
+"""Whether a backup, a restore or another task still needs the node."""
+
+from provd.cluster.ok_to_stop.data_locations import Places
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.storage import provided
+from provd.domain.checks import Check, ok, waiting
+from provd.domain.text.wording import listed
+
+NAME = "tasks"
+MIGRATIONS = ("qmigrate", "vzmigrate", "hamigrate", "migrateall")
+"""They run on the source, and do not name their target."""
+
+
+def tasks(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """The tasks of other members count if the node provides a storage, because they may write to it."""
+    if (survey := facts.member_survey) is None or not facts.is_online:
+        return None
+    if facts.name.lower() in facts.away.receiving:
+        message = f"provd waits until a rescue has brought its guests up on {facts.name}."
+        return waiting(NAME, message, advice="To go on sooner, cancel the rescue.")
+    if survey.tasks is None:
+        return facts.unreadable(NAME, f"provd could not read which tasks run on {facts.name}.", "tasks")
+    serves = any(not one.place.unknown_server for one in provided(Places(absence, facts)))
+    counted = (
+        one for one in survey.tasks if serves or facts.is_this_host(one.node) or one.kind in MIGRATIONS
+    )
+    if running := [str(one) for one in counted]:
+        message = f"provd waits until these tasks have ended: {listed(running)}."
+        return waiting(NAME, message, advice="To go on sooner, stop them in Proxmox VE.")
+    return ok(NAME, f"No backup or other task runs on {facts.name}.")

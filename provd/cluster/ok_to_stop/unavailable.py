@@ -1,0 +1,137 @@
+"""Which nodes the cluster cannot count on, and which operation comes first."""
+
+from collections.abc import Collection
+from datetime import timedelta
+
+from attrs import frozen
+
+from provd.domain.hosts import OperationId
+from provd.domain.operations import Kind, Operation
+from provd.domain.recovery.failback import OldVolume
+from provd.store import operations, steps, unfinished_steps
+from provd.store.cluster import departures, maintenance, paused_replication, safeguards
+from provd.store.database import Db, now
+from provd.store.guests import final_backup, guest_progress
+from provd.store.recovery import failback
+from provd.store.updates import pending
+
+ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE)
+"""Two members that are emptied at once would move their guests to each other."""
+
+WAITS_FOR_CEPH = "hold_ceph"
+"""A return overtakes an operation in this step, which has moved its guests and may wait for that return."""
+
+HA_FOLLOWS_WITHIN = timedelta(minutes=2)
+"""How long HA may still show a maintenance that provd has ended. 19 s were measured."""
+
+
+@frozen(kw_only=True)
+class Away:
+    """What provd's database knows. The cluster adds the nodes in HA maintenance."""
+
+    changing: frozenset[str] = frozenset()
+    """Running operations add, remove or restart them. They come back by themselves, so others wait."""
+    returning: frozenset[str] = frozenset()
+    """Running operations have removed them, and add them again."""
+    in_maintenance: frozenset[str] = frozenset()
+    """An operator can switch them off at any time. They do not come back by themselves."""
+    closed: frozenset[str] = frozenset()
+    """provd has put them into HA maintenance, and moves no guests to them."""
+    reopened: frozenset[str] = frozenset()
+    """provd has just ended their HA maintenance."""
+    outdated: frozenset[str] = frozenset()
+    """They have pending updates."""
+    suspended_jobs: frozenset[str] = frozenset()
+    """The replication jobs that provd has disabled only while their target is away."""
+    set_aside: frozenset[tuple[str, int]] = frozenset()
+    """Hosts, each with one of its former or restored guests of which provd has set a copy aside."""
+    without_copy: frozenset[tuple[str, int]] = frozenset()
+    """Those of them whose host only lists the step, because the node with the copy is no host."""
+    paused_replicas: frozenset[tuple[str, int]] = frozenset()
+    """Nodes, each with a guest whose job to it provd has removed for now."""
+    old_volumes: frozenset[tuple[str, int, OldVolume]] = frozenset()
+    """Hosts, each with a rescued guest and a volume that it has left there."""
+    receiving: frozenset[str] = frozenset()
+    """A rescue still brings guests up on them, so they must not go away."""
+    sitting_out: frozenset[int] = frozenset()
+    """The guests that provd has shut down for an installation, and has not brought back."""
+
+    @classmethod
+    def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":
+        return cls(
+            changing=departures.changing(db, except_for=except_for),
+            returning=departures.returning(db),
+            in_maintenance=maintenance.may_be_off(db),
+            closed=maintenance.closed(db),
+            reopened=maintenance.ended_since(db, now() - HA_FOLLOWS_WITHIN),
+            outdated=pending.outdated(db),
+            suspended_jobs=unfinished_steps.suspended_jobs(db),
+            set_aside=unfinished_steps.guests_set_aside(db),
+            without_copy=paused_replication.without_copy(db),
+            paused_replicas=paused_replication.replicas(db),
+            sitting_out=final_backup.vmids(db),
+            old_volumes=failback.kept(db),
+            receiving=guest_progress.receiving(db, except_for=except_for),
+        )
+
+    def __or__(self, later: "Away") -> "Away":
+        """For an answer of the cluster from between two readings, which can still show the earlier one."""
+        return Away(
+            changing=self.changing | later.changing,
+            returning=self.returning | later.returning,
+            in_maintenance=later.in_maintenance,
+            closed=later.closed,
+            reopened=self.reopened | later.reopened | (self.closed - later.closed),
+            outdated=later.outdated,
+            suspended_jobs=self.suspended_jobs | later.suspended_jobs,
+            set_aside=later.set_aside,
+            without_copy=later.without_copy,
+            paused_replicas=later.paused_replicas,
+            sitting_out=later.sitting_out,
+            old_volumes=later.old_volumes,
+            receiving=self.receiving | later.receiving,
+        )
+
+    def takes_no_guests(self, node: str) -> str:
+        """Why a rescue must not use this member. Empty: it may."""
+        if not without([node], self.closed | self.in_maintenance):
+            return f"{node} is in maintenance"
+        return "" if without([node], self.changing) else f"an operation restarts or removes {node}"
+
+    def emptied_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:
+        """The nodes that an operator has put into maintenance, with provd or with HA."""
+        return self.in_maintenance | without(ha_maintenance, self.closed | self.reopened)
+
+    def may_be_off(self, ha_maintenance: Collection[str]) -> frozenset[str]:
+        """The nodes that can go offline at any time, and for which no operation can wait."""
+        return self.in_maintenance | without(self.emptied_by_operator(ha_maintenance), self.changing)
+
+
+def without(names: Collection[str], others: Collection[str]) -> frozenset[str]:
+    """Hosts have names in lower case, but nodes need not."""
+    excluded = {name.lower() for name in others}
+    return frozenset(name for name in names if name.lower() not in excluded)
+
+
+def why_takes_no_guest(db: Db, node: str, rescue: Operation) -> str:
+    """An operation on the member counts if it came first. A later one waits for the rescue at the gate."""
+    for one in operations.active(db):
+        if one.id < rescue.id and one.hostname == node.lower():
+            return f"{node} is busy with {one.noun} {one.id}. Wait for it, or cancel it first"
+    return Away.read(db, except_for=rescue.id).takes_no_guests(node)
+
+
+def earlier_turn(db: Db, operation: Operation) -> str:
+    """Names the update or maintenance that has to end before this one. Empty: there is none."""
+    queue = [one for one in operations.active(db) if one.kind in ONE_AT_A_TIME]
+    first = queue[0]
+    running = {step.name for step in steps.of(db, first.id) if step.started_at and not step.ended_at}
+    if operation.kind is Kind.RETURN and WAITS_FOR_CEPH in running:
+        first = next(one for one in queue if one.kind is Kind.RETURN)
+    return "" if first.id == operation.id else f"waiting for {first.noun} {first.id} of {first.hostname}"
+
+
+def earlier_ceph_turn(db: Db, operation: Operation) -> str:
+    """Like `earlier_turn`, for the nodes that run Ceph."""
+    nodes = safeguards.earlier_ceph_nodes(db, operation.id)
+    return f"waiting until Ceph has {', '.join(nodes)} back" if nodes else ""

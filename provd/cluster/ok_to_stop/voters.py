@@ -1,0 +1,71 @@
+"""Which votes remain while the node is away. A QDevice or another node can depend on it, or on its guests."""
+
+from collections.abc import Iterable
+
+from attrs import evolve, frozen
+
+from provd.cluster.drain.placement import Way
+from provd.cluster.drain.plan import plan_guests
+from provd.cluster.ok_to_stop.data_locations import Place, Places
+from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.replies import Votes
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.quorum import RequiredVotes
+from provd.domain.guests.infrastructure_guests import Role
+
+
+@frozen(kw_only=True)
+class Dependent:
+    """The votes that go away with the node."""
+
+    qdevice: bool = False
+    nodes: frozenset[str] = frozenset()
+    reasons: tuple[str, ...] = ()
+    """A clause for each."""
+
+    def taken_from(self, cluster: Cluster) -> Cluster:
+        has_qdevice = cluster.qdevice_online and not self.qdevice
+        return evolve(cluster, qdevice_online=has_qdevice).with_off(self.nodes)
+
+
+def dependent(absence: Absence, facts: AbsenceFacts) -> Dependent:
+    """A guest that migrates runs again before the node goes, even if it restarts for that."""
+    if facts.rest is None or not facts.is_online:
+        return Dependent()
+    places, plan = Places(absence, facts), plan_guests(absence, facts)
+    moving = {one.guest.vmid for one in plan.moves if one.way is not Way.STAYS}
+    moving |= {one.vmid for one in plan.busy}
+
+    def stopping_guest(found: Iterable[Place]) -> str:
+        for guest in filter(None, (one.guest for one in found)):
+            if guest.status != "stopped" and guest.vmid not in moving:
+                return f"guest {guest.label}, which stops with {facts.name}"
+        return ""
+
+    votes = facts.votes if isinstance(facts.votes, Votes) else Votes(spare=0)
+    route = [places.of_address(one, Role.QDEVICE) for one in votes.qdevice_route]
+    route += [places.of_address(one, Role.GATEWAY) for one in votes.qdevice_routers]
+    server = facts.name if any(one.on_node for one in route) else stopping_guest(route)
+    nested = {
+        node.name: guest
+        for node in facts.rest.nodes
+        if node.online
+        and (guest := stopping_guest(places.of_address(one, None) for one in node.links.values()))
+    }
+    reasons = [f"{name} is {guest}" for name, guest in nested.items()]
+    if server:
+        reasons.append(f"the QDevice runs on or behind {server}")
+    return Dependent(qdevice=bool(server), nodes=frozenset(nested), reasons=tuple(reasons))
+
+
+def required(absence: Absence, facts: AbsenceFacts) -> RequiredVotes:
+    """For facts that have passed the gate. In a cluster of two, it is less than the quorum."""
+    assert facts.cluster is not None, "the gate has read it"
+    lost = dependent(absence, facts)
+    cluster = lost.taken_from(facts.cluster)
+    absent = {facts.name, *facts.others_away, *facts.others_off, *lost.nodes}
+    return RequiredVotes(
+        count=min(cluster.quorum, cluster.votes_without(absent)),
+        absent=frozenset(node.nodeid for node in map(cluster.node, absent) if node is not None),
+        qdevice=cluster.qdevice_votes if cluster.qdevice_online else 0,
+    )

@@ -1,0 +1,111 @@
+"""Keeps the record of each guest's paused jobs, and the unfinished steps that list them."""
+
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+
+from attrs import evolve
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.hosts import Host
+from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import StoredGuest
+from provd.recovery.failback.devices import is_same_guest
+from provd.store import hosts, unfinished_steps
+from provd.store.cluster import paused_replication
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.recovery import failback
+
+
+def unprotected(db: Db) -> dict[int, set[str]]:
+    """Return, for each guest, the nodes on which provd still has to look for old volumes, in lower case."""
+    nodes = defaultdict(set)
+    for vmid, paused in paused_replication.by_guest(db).items():
+        nodes[vmid] = {job.target.lower() for job in paused.jobs}
+    for hostname, vmid in unfinished_steps.guests_set_aside(db):
+        nodes[vmid].add(hostname)
+    for hostname, vmid, volume in failback.kept(db):
+        if not volume.is_protected:
+            nodes[vmid].add(hostname)
+    return dict(nodes)
+
+
+def listed_on(db: Db, vmid: int) -> list[Host]:
+    """Return the hosts that have an unfinished step for the replication of this guest."""
+    return [
+        hosts.named(db, name)
+        for name, guest in sorted(unfinished_steps.guests_set_aside(db))
+        if guest == vmid
+    ]
+
+
+def record_pause(
+    host: Host,
+    guest: StoredGuest,
+    jobs: Sequence[ReplicationJob],
+    change: Change,
+    *,
+    only_lists: bool = False,
+) -> None:
+    """Add these jobs to the record of their guest, and list that as an unfinished step of the host."""
+    db, vmid = change.db, guest.vmid
+    before = paused_replication.by_guest(db).get(vmid)
+    current, rescue = guest.config.without(["cipassword"]), failback.of(db, host.id).get(vmid)
+    if before is not None and GuestConfig(before.settings, False).is_of(current) is not False:
+        paused = before
+    else:
+        settings = rescue.settings if rescue and is_same_guest(rescue, guest) else dict(current.settings)
+        paused = PausedReplication(vmid=vmid, settings=settings)
+    ends = {node for job in jobs for node in (job.source, job.target)}
+    paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
+    if only_lists and host not in listed_on(db, vmid):
+        paused = evolve(paused, listed_by=host.hostname)
+    elif not only_lists and paused.listed_by == host.hostname:
+        paused = evolve(paused, listed_by="")
+    for job in jobs:
+        if paused.job(job.id) is None:
+            was_enabled = not job.disabled or job.id in unfinished_steps.suspended_jobs(db)
+            paused = paused.with_job(
+                PausedJob(id=job.id, target=job.target, was_enabled=was_enabled, stays_removed=job.removing)
+            )
+    paused_replication.put(db, paused)
+    message = _message(paused, host, ())
+    unfinished_steps.set_aside(db, host.id, vmid, [job.id for job in jobs], message)
+    if paused != before:
+        change.note(
+            NewActivity(
+                event=Event.CLUSTER_REPLICATION, message=message, level=Level.WARNING, host_id=host.id
+            )
+        )
+
+
+def save(paused: PausedReplication, change: Change) -> None:
+    paused_replication.put(change.db, paused)
+
+
+def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
+    """Update the guest's unfinished steps, or resolve them."""
+    db, step = change.db, unfinished_steps.set_aside_step(vmid)
+    if (paused := paused_replication.by_guest(db).get(vmid)) is None:
+        return
+    for host in listed_on(db, vmid):
+        if paused.jobs or host.hostname not in protected:
+            unfinished_steps.put(db, host.id, step, _message(paused, host, reasons))
+        else:
+            unfinished_steps.resolve(db, host.id, step)
+    if not paused.jobs and not listed_on(db, vmid):
+        paused_replication.forget(db, vmid)
+
+
+def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
+    if jobs := ", ".join(job.id for job in paused.jobs if not job.stays_removed):
+        text = (
+            f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
+            "newer data. Each job comes back by itself when both of its nodes are online and the old "
+            "volumes are safe."
+        )
+    else:
+        text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
+    return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

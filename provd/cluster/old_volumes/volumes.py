@@ -1,0 +1,273 @@
+"""Finds the old volumes of one guest on a node, and renames them."""
+
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from itertools import count
+
+from attrs import define, evolve, frozen
+
+from provd.cluster.old_volumes.datasets import read_datasets, rename_snapshots_command
+from provd.cluster.old_volumes.rename_command import rename_command
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.hosts import Host
+from provd.domain.recovery.failback import OldVolume, RescuedGuest, Spare
+from provd.domain.recovery.old_volume_names import dated, is_dated, is_template, without_base
+from provd.domain.recovery.paused_replication import Dataset
+from provd.domain.text.wording import size
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read import guests as remains
+from provd.proxmox.read.guest_config import GuestConfig, Volume
+from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
+from provd.proxmox.read.resources import read_room
+from provd.recovery.failback.collect import look_at
+from provd.recovery.failback.devices import Home
+from provd.recovery.failback.record import save_look
+from provd.store import hosts
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.store.recovery import failback
+from provd.system.ssh import Completed
+
+COMMAND_SECONDS = 180.0
+NEXT_NODE_SECONDS = 30.0
+
+
+def host_of(db: Db, node: str) -> Host | None:
+    return next((host for host in hosts.everyone(db) if host.hostname == node.lower()), None)
+
+
+def register_advice(node: str) -> str:
+    return f"run `provd cluster import`, so that provd knows {node}"
+
+
+def run_on_node(admin: ClusterAdmin, node: str) -> Run:
+    return partial(admin.ask, node, seconds=COMMAND_SECONDS)
+
+
+@define(eq=False)
+class AnyNode:
+    """Runs commands for /etc/pve on a node that answers. They must be safe to repeat."""
+
+    admin: ClusterAdmin
+    _answered: str = ""
+    """The node that ran the last one. It is asked first, so that a node that hangs delays only one."""
+
+    async def run(self, nodes: Sequence[str], command: str) -> Completed:
+        *others, last = sorted(nodes, key=lambda node: node != self._answered)
+        for node in others:
+            with suppress(ClusterFailed, SshFailed):
+                return await self._ask(node, command, NEXT_NODE_SECONDS)
+        return await self._ask(last, command, COMMAND_SECONDS)
+
+    async def _ask(self, node: str, command: str, seconds: float) -> Completed:
+        done = await self.admin.ask(node, command, seconds=seconds)
+        self._answered = node
+        return done
+
+
+@frozen(kw_only=True)
+class GuestVolumes:
+    """The volumes of one guest. Its methods raise `ClusterFailed`, `SshFailed` and `Conflict`."""
+
+    fleet: Fleet
+    admin: ClusterAdmin
+    vmid: int
+    guest: StoredGuest | None
+    """None if it was deleted. Otherwise its node is online."""
+    former_settings: Mapping[str, str]
+    """Its configuration before its replication was paused."""
+    storages: Mapping[str, StorageDefinition]
+
+    async def why_needed(self) -> str:
+        """Return why the guest may still need its copies under their names. Empty: it has all its disks."""
+        if (guest := self.guest) is None:
+            return ""
+        disks = [volume for volume in self._local_volumes if volume in guest.disks]
+        present = set(await self._datasets(guest.node, {disk.storage for disk in disks}))
+        for storage in sorted({disk.storage for disk in disks if without_base(disk.name) not in present}):
+            present |= await remains.read_volumes(self._on(guest.node), storage)
+        missing = [disk.name for disk in disks if present.isdisjoint([disk.name, without_base(disk.name)])]
+        return f"{guest.node} lacks its disk {missing[0]}" if missing else ""
+
+    async def protect(self, node: str) -> None:
+        """Record and rename the old volumes on this online node. It can be repeated."""
+        host = self.fleet.store.read(partial(host_of, node=node))
+        recorded = {without_base(spare.volume.name): spare for spare in self._recorded(host)}
+        datasets, unique = await self._compare(node, recorded)
+        residents = await remains.read_guests(self._on(node), node)
+        used = {without_base(volume.name) for guest in residents for volume in guest.config.all_volumes()}
+        copies = [name for name in sorted(datasets.keys() - used) if datasets[name].replication_snapshots]
+        found = [] if unique.isdisjoint(copies) else copies  # The disks of one moment belong together.
+        if host is None:
+            if found:
+                raise ClusterFailed(f"{node} has the old volume {found[0]}: {register_advice(node)}")
+            return
+        unchanged = (datasets.keys() - unique - {*found}) & self._replicated
+        kept_moments = {
+            spare.guest.at
+            for name, spare in recorded.items()
+            if name in unique or dated(name, spare.guest.at) in datasets
+        }
+        replicas = [
+            spare
+            for name, spare in recorded.items()
+            if name in unchanged and spare.guest.at not in kept_moments
+        ]
+        if found or replicas:
+            await self.fleet.change(partial(self._record, host, found, replicas))
+        if spares := [
+            spare
+            for spare in self._recorded(host)
+            if not spare.volume.is_protected or without_base(spare.volume.name) in found
+        ]:
+            await self._rename(host, spares, datasets, used)
+
+    async def why_no_job(self, target: str) -> str:
+        """Return why no job may replicate the guest to this online node. Empty: one may."""
+        assert self.guest is not None
+        volumes = [volume for volume in self._local_volumes if without_base(volume.name) in self._replicated]
+        if not volumes:
+            return "it has no disk that can be replicated"
+        for volume in volumes:
+            if volume.storage not in self._pools or not self.storages[volume.storage].is_on(target):
+                return f"{volume.name} is on no ZFS storage that {target} has too"
+        copies, unique = await self._compare(target)
+        if endangered := [
+            name for name in sorted(unique) if name in self._replicated or copies[name].replication_snapshots
+        ]:
+            return (
+                f"{endangered[0]} on {target} has other data, and provd cannot rename it. "
+                f"If you no longer need it, run `pvesm free {endangered[0]}` on {target}"
+            )
+        for storage in sorted({name.partition(":")[0] for name in self._replicated - copies.keys()}):
+            own = await self._datasets(self.guest.node, [storage])
+            needed = sum(own[name].used for name in (self._replicated & own.keys()) - copies.keys())
+            if needed > (free := await read_room(self._on(target), storage)):
+                return (
+                    f"a new replica needs {size(needed)}, and {storage} on {target} has {size(free)} free. "
+                    f"`provd host volumes {target.lower()}` lists its old volumes"
+                )
+        return ""
+
+    @property
+    def _pools(self) -> set[str]:
+        return {name for name, storage in self.storages.items() if storage.type == "zfspool"}
+
+    @property
+    def _local_volumes(self) -> list[Volume]:
+        local = {name for name, storage in self.storages.items() if not storage.is_shared}
+        volumes = self.guest.config.all_volumes() if self.guest else ()
+        return [volume for volume in volumes if volume.storage in local and not volume.is_cdrom]
+
+    @property
+    def _replicated(self) -> set[str]:
+        """The volumes that a job copies. It leaves out a cloud-init drive, and those of other guests."""
+        names = (without_base(volume.name) for volume in self._local_volumes if volume.replicate)
+        return {name for name in names if f"-{self.vmid}-" in name}
+
+    def _on(self, node: str) -> Run:
+        return run_on_node(self.admin, node)
+
+    def _recorded(self, host: Host | None) -> list[Spare]:
+        spares = self.fleet.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
+        return [spare for spare in spares if spare.guest.vmid == self.vmid]
+
+    async def _datasets(self, node: str, storages: Collection[str]) -> dict[str, Dataset]:
+        found: dict[str, Dataset] = {}
+        for name in sorted(self._pools.intersection(storages)):
+            if self.storages[name].is_on(node):
+                found |= await read_datasets(self._on(node), self.storages[name], self.vmid)
+        return found
+
+    async def _compare(
+        self, node: str, recorded: Collection[str] = ()
+    ) -> tuple[dict[str, Dataset], set[str]]:
+        """Return the guest's datasets on this node, and the names of those with data that the guest lacks."""
+        former = (volume.name for volume in GuestConfig(self.former_settings, False).volumes())
+        storages = {name.partition(":")[0] for name in (*recorded, *former, *self._replicated)}
+        guids = await self._own_snapshots()
+        datasets = await self._datasets(node, storages)
+        if datasets:
+            guids |= await self._own_snapshots()  # A job that still runs replaces its snapshot.
+        return datasets, {name for name, dataset in datasets.items() if dataset.has_own_data(guids)}
+
+    async def _own_snapshots(self) -> set[str]:
+        if self.guest is None:
+            return set()
+        own = await self._datasets(self.guest.node, {name.partition(":")[0] for name in self._replicated})
+        return {snapshot.guid for name in self._replicated & own.keys() for snapshot in own[name].snapshots}
+
+    def _record(
+        self, host: Host, found: Collection[str], replicas: Collection[Spare], change: Change
+    ) -> None:
+        for spare in replicas:
+            failback.forget_volume(change.db, host.id, spare.volume.name)
+        known = {without_base(spare.volume.name) for spare in failback.old_volumes(change.db, host.id)}
+        current = self.guest.config.without(["cipassword"]).settings if self.guest else {}
+        settings, volumes = dict(self.former_settings or current), []
+        slots = {without_base(volume.name): volume for volume in GuestConfig(settings, False).volumes()}
+        for name in (name for name in found if name not in known):
+            if name in slots:
+                volumes.append(OldVolume(key=slots[name].key, name=slots[name].name))
+            else:
+                key = next(key for number in count() if (key := f"unused{number}") not in settings)
+                settings[key] = name
+                volumes.append(OldVolume(key=key, name=name))
+        guest = RescuedGuest(
+            vmid=self.vmid,
+            kind="lxc" if "rootfs" in settings else "qemu",
+            name=self.guest.name if self.guest else "",
+            at=change.at,
+            settings=settings,
+        )
+        failback.put_spares(change.db, host.id, guest.spares(volumes))
+
+    async def _rename(
+        self, host: Host, spares: Collection[Spare], datasets: Mapping[str, Dataset], used: Collection[str]
+    ) -> None:
+        guests = [spare.guest for spare in spares]
+        look, names = await look_at(self.admin, host, guests), {}
+        node = look.home.node
+        for spare in spares:
+            old, new = spare.volume.name, dated(spare.volume.name, spare.guest.at)
+            dataset = datasets.get(without_base(old))
+            if without_base(old) in used or look.home.has(new) or not (dataset or look.home.has(old)):
+                continue
+            # Under a new name and with its old snapshots, a job would delete it.
+            if dataset and dataset.replication_snapshots:
+                await remains.output_of(self._on(node), rename_snapshots_command(dataset))
+            if self._may_rename(host, spare, look.home):
+                await remains.output_of(self._on(node), rename_command(self.vmid, old, new))
+                names[old] = new
+        if names:
+            look = await look_at(self.admin, host, guests)
+        silent = {spare.volume.name for spare in spares if look.home.has(spare.volume.name) is None}
+        silent |= {old for old, new in names.items() if not look.home.has(new)}
+
+        def save(change: Change) -> None:
+            for spare in (spare for spare in spares if spare.volume.name not in silent):
+                failback.put_volume(change.db, host.id, evolve(spare.volume, is_protected=True))
+                if new := names.get(spare.volume.name):
+                    message = f"the old volume {spare.volume.name} on {node} is kept as {new}"
+                    change.note(NewActivity(event=Event.GUEST_MOVES, message=message, host_id=host.id))
+            save_look(change.db, host.id, look)
+
+        await self.fleet.change(save)
+        if silent:
+            storage = min(silent).partition(":")[0]
+            raise ClusterFailed(f"{node} does not list {min(silent)}{look.home.why_silent(storage)}")
+
+    def _may_rename(self, host: Host, spare: Spare, home: Home) -> bool:
+        name, is_on_zfs = spare.volume.name, spare.volume.name.partition(":")[0] in self._pools
+        if is_template(name) or is_dated(name, spare.guest.at):  # Linked clones name their template.
+            return False
+        waiting = self.fleet.store.read(lambda db: failback.of(db, host.id)).get(self.vmid)
+        if waiting and self.guest:
+            if name in waiting.taken_along and not is_on_zfs:  # It can be on a share that is not marked.
+                return False
+            if spare.volume.key in dict(waiting.left) and self.guest.config.has_snapshots:  # They name it.
+                return False
+        verified = home.verified(spare.volume, spare.guest)
+        return is_on_zfs or (verified is not None and not verified.is_newer)

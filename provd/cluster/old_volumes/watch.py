@@ -1,0 +1,134 @@
+"""The background jobs that protect old volumes, also after HA or the owner has moved a guest."""
+
+from datetime import timedelta
+from functools import partial
+
+import trio
+from attrs import define, field
+
+from provd.cluster.old_volumes.guard import ReplicationGuard
+from provd.cluster.old_volumes.records import unprotected
+from provd.domain.background_jobs import Duty, Record
+from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact
+from provd.proxmox.read.probe import ClusterView
+from provd.store import operations
+from provd.store.background_jobs.deferrals import cluster_excuse, member_excuse
+from provd.store.background_jobs.registry import Assignment
+from provd.store.cluster import paused_replication
+from provd.store.database import Store
+from provd.store.monitoring import node_readings
+
+COPY_SECONDS = 20.0
+
+_ON_THE_CLUSTER = partial(
+    Duty,
+    advice="Make sure that provd can log in to the nodes, and that their storages work.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+JOBS = _ON_THE_CLUSTER(
+    name="replication_jobs",
+    done="checked that no replication job overwrites newer data",
+    every=timedelta(hours=1),
+    retry=timedelta(minutes=1),
+    overdue_after=timedelta(hours=3),
+)
+VOLUMES = _ON_THE_CLUSTER(
+    name="volume_protection",
+    done="protected the old volumes of guest {subject}, and put its replication jobs back",
+    every=timedelta(minutes=10),
+    retry=timedelta(minutes=1),
+    overdue_after=timedelta(hours=1),
+    can_accept=True,
+)
+
+
+@define(eq=False)
+class OldVolumeWatch:
+    guard: ReplicationGuard
+    _tried_with: frozenset[str] | None = field(init=False, default=None)
+    """The nodes that were online at the last look at the jobs."""
+    _checked_with: frozenset[str] | None = field(init=False, default=None)
+    """The same for the last look that succeeded."""
+    _has_jobs: bool = field(init=False, default=False)
+    _copied: frozenset[tuple[str, int]] = field(init=False, default=frozenset())
+    """The removed jobs that the newest backup of provd has."""
+    _visited: dict[str, tuple[frozenset[str], object]] = field(init=False, factory=dict)
+    """For each guest, the online nodes and its paused jobs at the last attempt."""
+
+    @property
+    def assignments(self) -> list[Assignment]:
+        no_cluster = partial(cluster_excuse, self._store)
+        return [
+            Assignment(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
+            Assignment(VOLUMES, self._protect, self._guests, self._excuse, self._is_due, pause=5, at_once=1),
+        ]
+
+    @property
+    def _store(self) -> Store:
+        return self.guard.fleet.store
+
+    def _nodes(self, *contacts: Contact) -> frozenset[str]:
+        readings = self._store.read_cached(node_readings.everyone)
+        return frozenset(name for name, reading in readings.items() if reading.contact in contacts)
+
+    def _clusters(self) -> list[str]:
+        return [""] if self.guard.admin.key is not None and len(self._nodes(*Contact)) > 1 else []
+
+    def _are_jobs_due(self, _subject: str, _record: Record) -> bool:
+        online = self._nodes(Contact.ONLINE)
+        is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
+        paused = self.guard.admin.paused_replication
+        is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
+        return online != self._tried_with or (self._has_jobs and (is_any_only_disabled or not is_whole))
+
+    async def _check_jobs(self, _subject: str) -> str:
+        """A node can have returned before provd has seen that its guests were taken."""
+        online = self._tried_with = self._nodes(Contact.ONLINE)
+        self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
+        if self._has_jobs:
+            view = await ClusterView.read(self.guard.admin)
+            if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can run.
+                return ""
+            await self.guard.fleet.authority.require()
+            try:
+                await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
+            except ClusterFailed as exc:
+                error = str(exc)
+        if not error:
+            self._checked_with = online
+        if (removed := self._store.read(paused_replication.replicas)) - self._copied:
+            # Only provd's database knows of these jobs now. The background job for backups repeats a failure.
+            with trio.move_on_after(COPY_SECONDS):
+                await self.guard.fleet.authority.save_copy()
+        self._copied = removed
+        return error
+
+    def _guests(self) -> list[str]:
+        guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []
+        self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
+        return guests
+
+    def _excuse(self, guest: str) -> str:
+        """An operation can still need a replica under its name."""
+        nodes = self._store.read_cached(unprotected).get(int(guest), set())
+        paused = self.guard.admin.paused_replication.get(int(guest))
+        ends = nodes.union(map(str.lower, paused.nodes if paused else ()))
+        if any(operation.hostname in ends for operation in self._store.read_cached(operations.active)):
+            self._visited.pop(guest, None)
+            return "an operation runs on a node that has its volumes"
+        is_offline = nodes and all(member_excuse(self._store, node) for node in nodes)
+        return "its volumes are on nodes that are not online" if is_offline else ""
+
+    def _is_due(self, guest: str, _record: Record) -> bool:
+        return self._visited.get(guest) != self._situation(guest)
+
+    def _situation(self, guest: str) -> tuple[frozenset[str], object]:
+        return self._nodes(Contact.ONLINE), self.guard.admin.paused_replication.get(int(guest))
+
+    async def _protect(self, guest: str) -> str:
+        self._visited[guest] = self._situation(guest)
+        await self.guard.fleet.authority.require()
+        return "; ".join((await self.guard.resume(int(guest))).values())

@@ -1,0 +1,133 @@
+"""Suspends the replication to a member while it is away, and completes its replicas afterwards.
+
+A migration to the target of a job turns the job around. So once its guests have moved, the member is the
+target of all its jobs.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+from provd.cluster.replication import commands
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.lifecycle import ANSWERED
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.proxmox.read.probe import ClusterView
+from provd.store import unfinished_steps
+
+NO_JOBS = "no job replicates to it"
+
+
+async def _jobs(context: Context) -> Sequence[ReplicationJob]:
+    return await context.services.admin.replication_jobs(context.password, avoid=context.node)
+
+
+async def _active_jobs(context: Context) -> Sequence[ReplicationJob]:
+    return [
+        job for job in await _jobs(context) if job.is_active and job.target.lower() == context.node.lower()
+    ]
+
+
+def _suspended(context: Context) -> Sequence[str]:
+    return context.fleet.store.read(lambda db: unfinished_steps.jobs(db, context.host_id))
+
+
+async def _suspend(context: Context) -> str:
+    """Jobs that the operator has disabled are not recorded, so they stay disabled."""
+    context = await context.with_password()
+    if jobs := [job.id for job in await _active_jobs(context)]:
+        await context.fleet.change(lambda change: unfinished_steps.put_jobs(change.db, context.host_id, jobs))
+        await commands.set_enabled(context.services.admin, jobs, enabled=False, avoid=context.node)
+        message = f"replication to {context.node} is suspended: {', '.join(jobs)}"
+        await context.report(Event.CLUSTER_REPLICATION, message)
+    return ", ".join(_suspended(context)) or NO_JOBS
+
+
+async def keep_old_disks(context: Context) -> None:
+    """Remove each job that would overwrite newer data on the node as soon as it joins."""
+    if any(job.involves(context.node) for job in await _jobs(context)):
+        await context.services.replication.check_jobs(await ClusterView.read(context.services.admin))
+
+
+async def _protect_old_volumes(context: Context) -> None:
+    """The background job waits for the end of the operation, and repeats what fails here."""
+    for hostname, vmid in sorted(context.fleet.store.read(unfinished_steps.guests_set_aside)):
+        if hostname == context.host.hostname:
+            with suppress(ClusterFailed, SshFailed):
+                await context.services.replication.resume(vmid)
+
+
+async def _enable(context: Context) -> None:
+    suspended = _suspended(context)
+    jobs = [job.id for job in await _jobs(context) if job.id in suspended and job.disabled]
+    await commands.set_enabled(context.services.admin, jobs, enabled=True, avoid=context.node)
+
+
+def _can_undo(context: Context) -> bool:
+    return (
+        context.owes(RESUME_REPLICATION.name) and not context.has_left and context.host.state not in ANSWERED
+    )
+
+
+async def _undo(context: Context) -> None:
+    if _can_undo(context) and await context.services.leave.is_listed(context):
+        await _enable(context)
+        await context.report(Event.CLUSTER_UNDO, f"replication to {context.node} is enabled again")
+        await context.resolve(RESUME_REPLICATION.name)
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if _can_undo(context):
+        yield f"provd enables the replication to {context.node} again."
+    elif context.owes(RESUME_REPLICATION.name):
+        yield f"Replication to {context.node} may stay suspended until you repair or rebuild it."
+
+
+async def _resume(context: Context) -> str:
+    await _protect_old_volumes(context)
+    try:
+        await _enable(context)
+        jobs = await _active_jobs(context)
+    except ClusterFailed as exc:
+        message = f"replication to {context.node} could not be enabled: {exc}"
+        raise context.incomplete(Event.CLUSTER_REPLICATION, message) from exc
+    if not jobs:
+        return NO_JOBS
+    await context.owe(RESUME_REPLICATION.name, "Replication to it is enabled, but not complete.")
+    failures = []
+    for job in jobs:
+        await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
+        try:
+            await commands.synchronize(context.services.admin, job)
+        except ClusterFailed as exc:
+            failures.append(f"the replication job {job} failed: {exc}")
+    if failures:
+        raise context.incomplete(Event.CLUSTER_REPLICATION, "; ".join(failures))
+    result = f"the replicas on {context.node} are complete: {', '.join(job.id for job in jobs)}"
+    await context.report(Event.CLUSTER_REPLICATION, result)
+    return result
+
+
+SUSPEND_REPLICATION = Step(
+    name="suspend_replication",
+    title="Suspend replication",
+    do=_suspend,
+    when=lambda it: it.options.replication,
+    undo=Undo(_undo, 60),
+    on_cancel=_on_cancel,
+)
+RESUME_REPLICATION = Step(
+    name=unfinished_steps.RESUME_REPLICATION,
+    title="Complete the replication",
+    do=_resume,
+    when=lambda it: (
+        it.joins
+        and (
+            it.options.replication
+            or unfinished_steps.RESUME_REPLICATION in it.owed
+            or any(map(unfinished_steps.is_set_aside, it.owed))
+        )
+    ),
+)

@@ -1,1 +1,0 @@
-"""Guests that are servers: what the nodes use, and whether it answers."""

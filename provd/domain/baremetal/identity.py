@@ -1,0 +1,228 @@
+"""Recognizes the machine of a host by what its firmware and disks report.
+
+A MAC address is public and moves with its network card; UUID and serial numbers belong to the machine. Many
+mainboards have none, or the same placeholder as thousands of others. Placeholders neither match nor differ.
+"""
+
+import hashlib
+import re
+from collections.abc import Iterable
+from enum import StrEnum
+from uuid import UUID
+
+from attrs import evolve, frozen
+
+from provd.domain.baremetal.hardware import Disk, Link
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.domain.lifecycle import ANSWERED, BOOTS, Boots, State
+
+LONGEST_SERIAL = 128
+
+_UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_PLACEHOLDER_UUIDS = frozenset(
+    {
+        "00020003-0004-0005-0006-000700080009",
+        "12345678-1234-5678-90ab-cddeefaabbcc",
+        "01234567-8910-1112-1314-151617181920",
+    }
+)
+"""UUIDs that thousands of mainboards share, as `_in_one_order` returns them."""
+
+_PLACEHOLDER_SERIALS = frozenset(
+    {
+        *("tobefilledbyoem", "defaultstring", "notspecified", "notapplicable", "notavailable", "notsettable"),
+        *("none", "null", "unknown", "invalid", "empty", "standard", "systemname", "systemproductname"),
+    }
+)
+"""As `_plain` returns them."""
+_DIGITS = "0123456789" * 2
+
+
+def real_uuid(text: str) -> str | None:
+    """A system UUID in lower case; None if it is malformed or a placeholder."""
+    uuid = text.strip().lower()
+    if _UUID.fullmatch(uuid) is None or len(set(uuid) - {"-"}) <= 2:
+        return None
+    return None if _in_one_order(uuid) in _PLACEHOLDER_UUIDS else uuid
+
+
+def _in_one_order(uuid: str) -> str:
+    """The same for both byte orders of the first three fields: firmware, iPXE and Linux disagree about it."""
+    return min(uuid, str(UUID(bytes_le=UUID(uuid).bytes)))
+
+
+def real_serials(texts: Iterable[str]) -> tuple[str, ...]:
+    """The serial numbers among `texts`, without placeholders and duplicates."""
+    return tuple(dict.fromkeys(text.strip() for text in texts if _is_serial(_plain(text))))
+
+
+def _plain(serial: str) -> str:
+    return re.sub(r"[^0-9a-z]", "", serial.lower())
+
+
+def _is_serial(plain: str) -> bool:
+    return not (
+        len(plain) < 4
+        or len(set(plain)) == 1
+        or plain in _DIGITS
+        or plain in _PLACEHOLDER_SERIALS
+        or plain.endswith("serialnumber")
+    )
+
+
+@frozen(kw_only=True)
+class Identity:
+    """A machine as it describes itself: untrusted text, without placeholders."""
+
+    uuid: str = ""
+    serials: tuple[str, ...] = ()
+    """Of system, mainboard and chassis: labels show any of them."""
+    product: str = ""
+    links: tuple[Link, ...] = ()
+    disks: tuple[Disk, ...] = ()
+    """Known after an installation."""
+
+    @property
+    def key(self) -> str:
+        """A short name for this identity, so that an operator confirms the machine that was shown."""
+        text = repr((self.uuid, self.serials, self.product, self.links))
+        return hashlib.sha256(text.encode()).hexdigest()[:12]
+
+    def has(self, mac: Mac) -> bool:
+        """Whether one of its network cards has this address."""
+        return any(link.mac == mac for link in self.links)
+
+    @property
+    def described(self) -> str:
+        """`NUC11TNHi5, serial G6TN1234, UUID 1111…`"""
+        serials = f"serial {' / '.join(self.serials)}" if self.serials else "no serial number"
+        uuid = f"UUID {self.uuid}" if self.uuid else "no UUID"
+        return ", ".join([self.product or "unknown model", serials, uuid])
+
+
+def parse_label(text: str) -> Identity:
+    """A serial number or UUID from a machine's label, or from its firmware setup."""
+    label = text.strip()
+    if len(label) > LONGEST_SERIAL or not label.isprintable():
+        raise Invalid(f"must be a serial number or UUID of at most {LONGEST_SERIAL} characters", "serial")
+    if uuid := real_uuid(label):
+        return Identity(uuid=uuid)
+    serials = () if _UUID.fullmatch(label.lower()) else real_serials([label])
+    if not serials:
+        raise Invalid(f"{label!r} is a placeholder that many machines share, not a serial number", "serial")
+    return Identity(serials=serials)
+
+
+def best_label(*texts: str) -> str:
+    """The first serial number among `texts`, else the first UUID; empty if there is none."""
+    uuids = filter(None, map(real_uuid, texts))
+    serials = real_serials(text for text in texts if _UUID.fullmatch(text.strip().lower()) is None)
+    return next(iter((*serials, *uuids)), "")[:LONGEST_SERIAL]
+
+
+class Match(StrEnum):
+    SAME = "same"
+    OTHER = "other"
+    UNCLEAR = "unclear"
+    """There is nothing to compare."""
+
+
+def compare(known: Identity | None, seen: Identity) -> Match:
+    """Whether `seen` is the machine `known`.
+
+    Another UUID or serial number means another machine; other disks or network cards do not. For a match, the
+    best known evidence must be repeated: serial numbers, then the UUID, which each network boot broadcasts,
+    then a disk.
+    """
+    if known is None:
+        return Match.UNCLEAR
+    if known.uuid and seen.uuid and _in_one_order(known.uuid) != _in_one_order(seen.uuid):
+        return Match.OTHER
+    known_serials, seen_serials = set(map(_plain, known.serials)), set(map(_plain, seen.serials))
+    # Machines of one model can share the serial number of a part, so a common one outweighs no other.
+    if known_serials - seen_serials and seen_serials - known_serials:
+        return Match.OTHER
+    if known_serials:
+        repeated = known_serials <= seen_serials or bool(seen_serials and known.uuid and seen.uuid)
+    elif known.uuid:
+        repeated = bool(seen.uuid)
+    else:
+        repeated = bool(_disk_serials(known) & _disk_serials(seen))
+    return Match.SAME if repeated else Match.UNCLEAR
+
+
+def _disk_serials(identity: Identity) -> set[str]:
+    return set(real_serials(disk.serial for disk in identity.disks))
+
+
+class Question(StrEnum):
+    """What provd asks an operator about a machine."""
+
+    OTHER = "other"
+    """Not the known machine. It got no answer file, so nothing was erased."""
+    NEW = "new"
+    """A machine that is installed, but not confirmed. It does not join the cluster yet."""
+
+
+@frozen(kw_only=True)
+class HostIdentity:
+    """What provd knows about the machine of a host."""
+
+    known: Identity | None = None
+    confirmed: bool = False
+    """An operator has confirmed `known`, or entered it."""
+    undecided: Identity | None = None
+    """The last machine that requested the answer file, unless it is the confirmed one."""
+    trusts_first: bool = False
+    """In this rebuild, the machine that gets the answer file needs no confirmation."""
+
+    @property
+    def established(self) -> bool:
+        """Whether the last machine is the confirmed one, or is trusted for this rebuild."""
+        return self.confirmed if self.undecided is None else self.trusts_first
+
+    def is_confirmed_as(self, label: Identity) -> bool:
+        """Whether the known machine is confirmed and has the serial number or UUID of `label`."""
+        if not self.confirmed or self.known is None:
+            return False
+        if label.uuid:
+            return bool(self.known.uuid) and _in_one_order(label.uuid) == _in_one_order(self.known.uuid)
+        return bool(set(map(_plain, label.serials)) & set(map(_plain, self.known.serials)))
+
+    def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> "HostIdentity":
+        """`running` is the machine of the cluster member that is rebuilt, as its system reports it."""
+        match = compare(self.known, running) if running is not None else Match.OTHER
+        if match is Match.SAME or (match is Match.UNCLEAR and not self.confirmed):
+            return HostIdentity(known=running, confirmed=True, trusts_first=trust_first)
+        return evolve(self, undecided=None, trusts_first=trust_first)
+
+    def after_request(self, machine: Identity) -> "HostIdentity":
+        """After `machine` has requested the answer file."""
+        if self.confirmed and compare(self.known, machine) is Match.SAME:
+            return HostIdentity(known=machine, confirmed=True)
+        return evolve(self, undecided=machine)
+
+    def after_second_machine(self) -> "HostIdentity":
+        """After a second machine has requested the answer file that the first one got: which is the host?"""
+        if self.undecided is not None:
+            return evolve(self, trusts_first=False)
+        return HostIdentity(known=self.known, undecided=self.known)
+
+    def after_installation(self, disks: tuple[Disk, ...]) -> "HostIdentity":
+        """With the disks from the installer's report."""
+        if self.undecided is not None:
+            return self.after_request(evolve(self.undecided, disks=disks))
+        return evolve(self, known=evolve(self.known, disks=disks)) if self.known is not None else self
+
+    def after_success(self) -> "HostIdentity":
+        """An installed machine that nobody had to confirm is remembered, but not trusted."""
+        return self if self.undecided is None else HostIdentity(known=self.undecided)
+
+    def question(self, state: State, *, must_confirm: bool) -> Question | None:
+        """What an operator has to decide while the host is in `state`."""
+        if self.undecided is None:
+            return None
+        if BOOTS[state] is Boots.INSTALLER and compare(self.known, self.undecided) is Match.OTHER:
+            return Question.OTHER
+        return Question.NEW if must_confirm and not self.established and state in ANSWERED else None

@@ -1,0 +1,189 @@
+"""The disks that an operation erases, and the result for each: the certificate of a wipe."""
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Sequence
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import evolve, frozen
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import CLOCK_TOLERANCE
+
+
+class DiskState(StrEnum):
+    UNDECIDED = "undecided"
+    """The operator does not know that the machine has it. Nothing is erased until the operator decides."""
+    KEPT = "kept"
+    WAITING = "waiting"
+    ERASING = "erasing"
+    VERIFYING = "verifying"
+    ERASED = "erased"
+    FAILED = "failed"
+    MISSING = "missing"
+    """It was to be erased, but the machine does not have it."""
+
+
+CHOSEN = frozenset(DiskState) - {DiskState.UNDECIDED, DiskState.KEPT}
+"""To be erased."""
+OVER = frozenset({DiskState.KEPT, DiskState.ERASED, DiskState.FAILED, DiskState.MISSING})
+
+
+OVERWRITE = "overwrite"
+SAMPLES = "201 samples, from the first to the last sector"
+"""See provd/baremetal/live_system/guest/disks.sh."""
+
+
+def verification(method: str) -> str:
+    """How the machine has verified that a disk is empty."""
+    if method == OVERWRITE:
+        return f"All visible sectors were overwritten with zeros, and {SAMPLES}, were read back as zeros"
+    return f"The firmware of the drive erased it, and {SAMPLES}, no longer had what was written there before"
+
+
+@frozen(kw_only=True)
+class WipedDisk:
+    names: tuple[str, ...]
+    """Any of them identifies the disk: serial number, WWN. The first one is for people and programs."""
+    device: str
+    """`/dev/sda`. It can change at each start of the machine."""
+    model: str = ""
+    serial: str = ""
+    size: int = 0
+    """In bytes. 0: unknown."""
+    usb: bool = False
+    state: DiskState
+    percent: int = 0
+    method: str = ""
+    detail: str = ""
+    """Why it failed, or what is unknown although it was erased."""
+    started_at: datetime | None = None
+    ended_at: datetime | None = None
+
+    @classmethod
+    def known(cls, disk: Disk, state: DiskState) -> "WipedDisk":
+        """A disk that the machine reported earlier."""
+        names = tuple(filter(None, (disk.serial, disk.serial_id, disk.wwn, disk.wwn_id)))
+        return cls(names=names, device=disk.device, model=disk.model, serial=disk.serial, state=state)
+
+    @property
+    def key(self) -> str:
+        return self.names[0] if self.names else self.device
+
+    @property
+    def kernel_name(self) -> str:
+        return self.device.removeprefix("/dev/")
+
+    @property
+    def described(self) -> str:
+        """`/dev/sda (WDC WD40EFRX, serial WX1)`"""
+        return Disk(device=self.device, model=self.model, serial=self.serial).described
+
+    def after(self, state: DiskState, percent: int, text: str, at: datetime) -> "WipedDisk":
+        """After a report of the machine. `text` is why it failed, or the method and perhaps a doubt."""
+        if self.state in OVER or (self.state, self.percent) == (state, percent):
+            return self
+        method, _, doubt = text.partition(": ")
+        return evolve(
+            self,
+            state=state,
+            percent=percent,
+            method=self.method if state in (DiskState.WAITING, DiskState.FAILED) else method,
+            detail=text if state is DiskState.FAILED else doubt,
+            started_at=self.started_at or (at if state is not DiskState.WAITING else None),
+            ended_at=at if state in OVER else None,
+        )
+
+
+@frozen(kw_only=True)
+class Wipe:
+    disks: tuple[WipedDisk, ...]
+    """First those that the operator has seen, then those that the machine has."""
+    offered_at: datetime | None = None
+    offered_until: datetime | None = None
+    """When the machine may boot the live system. None: it has to leave its cluster first."""
+    machine: Identity | None = None
+    """None: it does not run the live system yet."""
+    boot: str = ""
+    """The start of the live system that reported `machine`."""
+    ordered_at: datetime | None = None
+    """When it was told to erase the disks. No other start of the live system is told that."""
+    heard_at: datetime | None = None
+    interrupted: bool = False
+    """The machine was restarted before all disks were erased."""
+    provd: str = ""
+    """The version of provd."""
+
+    def is_offered(self, at: datetime) -> bool:
+        """Whether the machine may boot the live system. A clock that is behind `offered_at` is wrong."""
+        if self.ordered_at is not None or self.offered_at is None or self.offered_until is None:
+            return False
+        return self.offered_at - CLOCK_TOLERANCE <= at < self.offered_until
+
+    def in_state(self, *states: DiskState) -> Sequence[WipedDisk]:
+        return [disk for disk in self.disks if disk.state in states]
+
+    @property
+    def needs_decision(self) -> bool:
+        """Whether provd waits until an operator selects the disks."""
+        if self.machine is None or self.ordered_at is not None:
+            return False
+        return bool(self.in_state(DiskState.UNDECIDED)) or not self.in_state(DiskState.WAITING)
+
+    def described(self, *states: DiskState) -> str:
+        """`/dev/sda (WDC WD40EFRX, serial WX1), /dev/sdb`"""
+        return ", ".join(disk.described for disk in self.in_state(*states))
+
+    @property
+    def is_over(self) -> bool:
+        return self.ordered_at is not None and all(disk.state in OVER for disk in self.disks)
+
+    def met(self, machine: Identity, boot: str, found: Sequence[WipedDisk]) -> "Wipe":
+        """Compare the disks that the machine has with the known ones, and keep the operator's decisions."""
+        disks, missing = [], list(self.disks)
+        for disk in found:
+            known = next((one for one in missing if set(one.names) & set(disk.names)), None)
+            if known is not None:
+                missing.remove(known)
+                # Only the live system can tell that it is a USB drive. So the operator did not know it yet.
+                is_news = disk.usb and not known.usb and known.state is DiskState.WAITING
+                undecided = is_news or known.state is DiskState.MISSING
+                disks.append(evolve(disk, state=DiskState.UNDECIDED if undecided else known.state))
+            else:
+                disks.append(evolve(disk, state=DiskState.KEPT if disk.usb else DiskState.UNDECIDED))
+        lost = [evolve(one, state=DiskState.MISSING) for one in missing if one.state in CHOSEN]
+        return evolve(self, disks=(*disks, *lost), machine=machine, boot=boot)
+
+    def decided(self, erase: Collection[str]) -> "Wipe":
+        """Erase the disks with these keys, and keep the others. Raises `Invalid` for other keys."""
+        if self.ordered_at is not None:
+            raise Conflict("the disks are being erased already")
+        return evolve(self, disks=choose(self.disks, erase))
+
+
+def choose(disks: Iterable[WipedDisk], erase: Collection[str]) -> tuple[WipedDisk, ...]:
+    """Raises `Invalid` if there is no disk with one of these keys, or nothing to erase."""
+    present = [disk for disk in disks if disk.state is not DiskState.MISSING]
+    if unknown := sorted(set(erase) - {disk.key for disk in present}):
+        raise Invalid(f"the machine has no disk {unknown[0]!r}", "disks")
+    if present and not erase:
+        raise Invalid("select at least one disk", "disks")
+    return tuple(
+        evolve(disk, state=DiskState.WAITING if disk.key in erase else DiskState.KEPT) for disk in present
+    )
+
+
+def without_shared_names(disks: Sequence[WipedDisk]) -> list[WipedDisk]:
+    """Some manufacturers give many disks the same serial number."""
+    times = Counter(name for disk in disks for name in set(disk.names))
+    return [evolve(disk, names=tuple(name for name in disk.names if times[name] == 1)) for disk in disks]
+
+
+def named(disks: Sequence[WipedDisk], boot: str) -> list[WipedDisk]:
+    """Disks without a serial number of their own get a name that is only valid until the next start."""
+    return [
+        disk if disk.names else evolve(disk, names=(f"{disk.device}@{boot}",))
+        for disk in without_shared_names(disks)
+    ]

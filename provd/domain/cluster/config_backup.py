@@ -1,0 +1,138 @@
+"""What provd has read from a cluster member, so that it can come back as itself."""
+
+from datetime import datetime, timedelta
+
+from attrs import field, frozen
+
+from provd.domain.activity import Event
+from provd.domain.background_jobs import Duty
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.operations import Operation
+from provd.domain.provisioning.restore import Restore
+from provd.domain.recovery.last_node import Revival
+
+ARCHIVE_LIVES = timedelta(days=30)
+OUTDATED_AFTER = timedelta(days=3)
+"""A replacement warns of settings that provd has not confirmed for so long."""
+
+SAVING = Duty(
+    name="snapshots",
+    done="saved the settings of {subject}",
+    every=timedelta(days=1),
+    overdue_after=timedelta(hours=26),
+    deadline=timedelta(minutes=20),
+    catch_up=timedelta(hours=1),
+    of_nodes=True,
+    event=Event.SNAPSHOT_FAILS,
+    advice="A replacement would lack all later changes. Remove the cause, and try again.",
+    label="Save the settings",
+    command="provd host saved-settings --take {subject}",
+    href="#snapshots",
+)
+
+
+@frozen(kw_only=True)
+class CephServices:
+    release: str = ""
+    """Empty: the node does not run Ceph."""
+    daemons: tuple[str, ...] = ()
+    """The kinds other than OSDs: mon, mgr, mds."""
+
+    def __or__(self, newer: "CephServices") -> "CephServices":
+        daemons = tuple(sorted({*self.daemons, *newer.daemons}))
+        return CephServices(release=newer.release or self.release, daemons=daemons)
+
+
+@frozen(kw_only=True)
+class Membership:
+    """A node's entry in the cluster."""
+
+    nodeid: int | None = None
+    votes: int = 1
+    links: dict[int, str] = field(factory=dict)
+    keep_entry: bool = False
+    """The entry stays while the node is away."""
+
+    @property
+    def votes_to_join(self) -> int:
+        """The votes of the entry until the node has joined: one, unless the entry stays.
+
+        A node with most of the votes would have quorum alone, so nothing could safely give the others their
+        quorum back if its join broke off.
+        """
+        return self.votes if self.keep_entry else min(self.votes, 1)
+
+
+@frozen(kw_only=True)
+class NodeFacts:
+    """Stored as plain JSON, so each field needs a default, and none may be secret."""
+
+    membership: Membership = Membership()
+    ceph: CephServices = CephServices()
+    restore: Restore = Restore.ESSENTIALS
+    """How much of the snapshot the operator wants back."""
+    guests: tuple[int, ...] = ()
+    cards: dict[str, str] | None = None
+    """On other hardware: the MAC address of the card that takes each old name."""
+    revival: Revival | None = None
+    half_restored: bool = False
+    """It was taken while another snapshot was pinned, so it may lack what that one has."""
+    half_revived: bool = False
+    """The same holds for its configuration of the cluster."""
+
+
+@frozen(kw_only=True)
+class Snapshot:
+    id: int
+    operation_id: OperationId | None
+    """The operation that took it."""
+    taken_at: datetime
+    facts: NodeFacts
+    has_archive: bool
+    """Whether the node's files were saved."""
+    pinned: bool
+    """The host is being restored from it. Until that is complete, no newer snapshot takes its place."""
+    missing: str | None
+    """What the new system does not have, as JSON. None: not compared yet."""
+    changes: tuple[str, ...] | None = None
+    """What differs from the regular snapshot before it. None: an operation took it."""
+    tree: int | None = None
+    """The ID of its files. None: it has none, or an earlier release has stored them as one tar.gz file."""
+    lost: tuple[str, ...] = ()
+    """The essential files of the regular snapshot before it that it does not have."""
+    held: bool = False
+    """It is kept longer, because the one after it has lost essential files."""
+    damaged: bool = False
+    """When it was read last."""
+
+    @property
+    def is_regular(self) -> bool:
+        return self.changes is not None
+
+
+@frozen(kw_only=True)
+class Archive:
+    """The files of an old system that its rebuild does not restore."""
+
+    id: int
+    host_id: HostId
+    registered_at: datetime
+    """Of the host. After a restore of the database, another host can get the same ID."""
+    operation_id: OperationId
+    started_at: datetime
+    """Of the operation, for the same reason."""
+    taken_at: datetime
+    tree: int
+    files: int
+    size: int
+    """Of all files, in bytes."""
+
+    @property
+    def expires_at(self) -> datetime:
+        return self.taken_at + ARCHIVE_LIVES
+
+    def is_of(self, host: Host) -> bool:
+        return (self.host_id, self.registered_at) == (host.id, host.registered_at)
+
+    def is_from(self, operation: Operation) -> bool:
+        return (self.operation_id, self.started_at) == (operation.id, operation.started_at)

@@ -1,0 +1,79 @@
+"""Guests that sit out the installation of their node: they are off, and come back from a final backup.
+
+These records are stored as JSON, so a new field needs a default.
+"""
+
+from collections.abc import Iterable
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import program_of
+from provd.domain.errors import Invalid
+from provd.domain.guests.guest_orders import GuestAction, GuestOrder
+from provd.domain.guests.infrastructure_guests import Server
+from provd.domain.text.wording import guest_label
+
+
+@frozen(kw_only=True)
+class Sitter:
+    vmid: int
+    kind: str
+    name: str = ""
+    uses: tuple[str, ...] = ()
+    """`GuestConfig.belongings`, as the checks have judged them."""
+    erased: tuple[str, ...] = ()
+    """The keys of the volumes that its backup must have. Empty: it needs none."""
+    serves: tuple[Server, ...] = ()
+    since: str = ""
+    """The `run_name` of the operation that has first shut it down."""
+    ran: bool = False
+    """provd has shut it down."""
+    backup: str = ""
+    """The volume ID, once provd has verified it."""
+    backed_up_in: str = ""
+    """The `run_name` of the operation that has made that backup."""
+    last_start: str = ""
+    """The last task that has started it before that backup."""
+
+    @property
+    def label(self) -> str:
+        return guest_label(self.vmid, self.name)
+
+    @property
+    def program(self) -> str:
+        return program_of(self.kind)
+
+    @property
+    def order(self) -> GuestOrder | None:
+        """What brings it back. A restore leaves a guest alone that still has its disks."""
+        if self.backup:
+            return GuestOrder(vmid=self.vmid, action=GuestAction.RESTORE, backup=self.backup, start=self.ran)
+        return GuestOrder(vmid=self.vmid, action=GuestAction.START) if self.ran else None
+
+
+def backups_that_stay(guests: Iterable[Sitter]) -> str:
+    """For guests that are back. No job prunes a protected backup. Empty: they have none."""
+    kept = ", ".join(one.backup for one in guests if one.backup)
+    return kept and (
+        f"These backups stay: {kept}. After your next regular backup, select them under Backup of the "
+        "guest in Proxmox VE, and press Change Protection and Remove"
+    )
+
+
+@frozen(kw_only=True)
+class SitOut:
+    """The owner's consent, and what the checks have made of it."""
+
+    storage: str = ""
+    """Empty: provd chooses one, or needs none."""
+    reader: str = ""
+    """The node that verifies the backups."""
+    guests: tuple[Sitter, ...] | None = None
+    """In the order in which they stop. None: the operation has not started."""
+
+    @classmethod
+    def asked(cls, storage: str, *, is_allowed: bool) -> "SitOut | None":
+        """From a request. Raises `Invalid`."""
+        if storage and not is_allowed:
+            raise Invalid("it needs back_up_guests (--back-up-guests)", "backup_storage")
+        return cls(storage=storage) if is_allowed else None

@@ -1,0 +1,136 @@
+"""What remains to be done for the guests of a member that has died."""
+
+from collections.abc import Mapping
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import field, frozen
+
+from provd.domain.guests.recovery_options import Fate, GuestFate, GuestRemains
+
+
+class GuestAction(StrEnum):
+    START = "start"
+    REPLICA = "replica"
+    """Move its configuration to the member with its replica, and start it there."""
+    RESTORE = "restore"
+    RESCUE = "rescue"
+    """Bring it up on another node. The plan of a rescue turns this into one of the other actions."""
+
+
+@frozen(kw_only=True)
+class GuestOrder:
+    vmid: int
+    action: GuestAction
+    backup: str = ""
+    """The volume ID for `restore`. Default: the newest suitable backup at that time."""
+    start: bool = False
+    """Start it after `restore`. The plan of a rescue sets this for each action."""
+    without: tuple[str, ...] = ()
+    """It may start without the data of these volumes, like `mp0`, which its replica or backup lacks.
+
+    In a rescue, also without these devices and settings, like `usb0`, `net1` or `hookscript`.
+    """
+    target: str = ""
+    """The node to which a rescue moves it."""
+    storages: Mapping[str, str] = field(factory=dict)
+    """The storage on `target` for each restored volume, by its key. The plan of a rescue sets this."""
+    after: tuple[int, ...] = ()
+    """The guests that serve its disks or its backup, and have to answer first. The plan sets this too."""
+
+    @property
+    def starts(self) -> bool:
+        return self.start or not (self.target or self.action is GuestAction.RESTORE)
+
+
+@frozen(kw_only=True)
+class GuestOrders:
+    guests: tuple[GuestOrder, ...]
+    old_system_is_off: bool = False
+    """Your word that the offline node is off and stays off. Needed unless a power driver reports it."""
+    lower_expected_votes: bool = False
+    """In a cluster of two, the survivor may decide alone."""
+
+
+@frozen(kw_only=True)
+class Finding:
+    """What provd has seen at its last look. The empty values mean that there is no such action."""
+
+    name: str
+    node: str
+    fate: Fate
+    message: str
+    is_node_online: bool
+    is_template: bool
+    actions: tuple[GuestAction, ...]
+    backup: str = ""
+    backup_lacks: tuple[str, ...] = ()
+    replica: str = ""
+    """The member that has it."""
+    replica_lacks: tuple[str, ...] = ()
+    is_start_blocked: bool = False
+    """It has its disks, and `message` says what the owner has to do before a start."""
+
+    def accepts(self, action: GuestAction, backup: str = "") -> bool:
+        """Whether an order may ask for it. The owner can have cleared the way for a start since this look.
+
+        A `backup` that the order names is checked when the restore begins.
+        """
+        lacks_disks = self.fate in (Fate.BACKUP, Fate.REPLICA, Fate.UNKNOWN, Fate.LOST)
+        if action is GuestAction.RESTORE and backup and self.is_node_online and lacks_disks:
+            return True
+        return action in self.actions or (action is GuestAction.START and self.is_start_blocked)
+
+
+@frozen(kw_only=True)
+class GuestTask:
+    vmid: int
+    finding: Finding
+    checked_at: datetime
+    came_without: tuple[str, ...]
+    """The volumes whose data the backup or replica lacked from which provd has brought it back."""
+    is_provisional: bool
+    """The member was only offline. If it comes back with the guest's disks, nothing is left to do."""
+
+
+def finding_of(found: GuestFate) -> Finding:
+    guest, replica = found.guest, found.replica
+    backup = found.backup if guest.is_node_online else None
+    is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
+    possible = {
+        GuestAction.START: is_in_place and not guest.start_obstacles,
+        GuestAction.REPLICA: replica is not None,
+        GuestAction.RESTORE: backup is not None,
+        GuestAction.RESCUE: not guest.is_node_online and not guest.has_moved and _may_have_source(guest),
+    }
+    return Finding(
+        name=guest.name,
+        node=guest.node,
+        fate=found.fate,
+        message=found.message,
+        is_node_online=guest.is_node_online,
+        is_template=guest.is_template,
+        actions=tuple(action for action in GuestAction if possible[action]),
+        backup=backup.volume if backup else "",
+        backup_lacks=guest.backup_lacks if backup else (),
+        replica=replica.node if replica else "",
+        replica_lacks=guest.replica_lacks if replica else (),
+        is_start_blocked=is_in_place and bool(guest.start_obstacles),
+    )
+
+
+def _may_have_source(guest: GuestRemains) -> bool:
+    """Only the plan of a rescue tells whether a node can take it."""
+    has_disk = guest.is_whole or any(one.is_found and not one.key.startswith("mp") for one in guest.volumes)
+    return not guest.is_unfinished and bool(has_disk or guest.replica or guest.backup or guest.waits_for)
+
+
+def is_open(found: GuestFate, task: GuestTask | None) -> bool:
+    """Whether the guest belongs on the list. `task` is its entry, if it has one."""
+    guest = found.guest
+    if guest.runs or (guest.is_whole and guest.is_template):
+        return False
+    if task is None:
+        return found.fate is not Fate.MOVED
+    is_back = guest.is_whole and guest.is_node_online and not guest.has_moved
+    return not (task.is_provisional and is_back)

@@ -1,0 +1,155 @@
+"""The settings that a host gets after its installation, from its server type and its own options."""
+
+import re
+from collections.abc import Iterator
+from enum import StrEnum
+from ipaddress import IPv4Address, IPv6Address
+from typing import Annotated
+
+import attrs
+from attrs import frozen
+
+from provd.domain.errors import Invalid, Problem
+from provd.domain.provisioning.network import Interface, network_problems
+from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
+from provd.domain.text.patterns import matching
+
+
+def parse_subscription_key(text: str) -> str:
+    if not re.fullmatch(r"pve[1248][cbsp]-(arm-)?[0-9a-f]{10}", text):
+        raise Invalid("must be a subscription key of Proxmox VE, like pve2c-0123456789")
+    return text
+
+
+def parse_path(text: str) -> str:
+    if not re.fullmatch(r"(/[A-Za-z0-9_.-]+)+", text) or "/.." in text:
+        raise Invalid(f"{text[:80]!r} is not a directory like /mnt/backup")
+    return text
+
+
+Package = Annotated[str, matching(r"[a-z0-9][a-z0-9+.-]{1,99}", "the name of a Debian package, like htop")]
+"""Debian Policy §5.6.1."""
+KernelArgument = Annotated[
+    str, matching(r"[A-Za-z0-9_.,:=/@+%-]{1,200}", "one kernel argument, like iommu=pt")
+]
+"""Without characters that GRUB or a shell would interpret."""
+TimeServer = Annotated[str, matching(r"[A-Za-z0-9][A-Za-z0-9.:-]{0,252}", "the name or address of a server")]
+PciId = Annotated[
+    str, matching(r"[0-9a-f]{4}:[0-9a-f]{4}", "the ID of a device from `lspci -nn`, like 10de:2684")
+]
+ConfigId = Annotated[
+    str,
+    matching(
+        r"[A-Za-z][A-Za-z0-9_.-]{1,99}", "a name in Proxmox VE: letters, digits and . _ - after a letter"
+    ),
+]
+"""A storage, an ACME account or an ACME plugin."""
+ScriptName = Annotated[
+    str,
+    matching(
+        r"([A-Za-z0-9][A-Za-z0-9_.-]{0,99})?", "the name of a file in the directory scripts, like setup.sh"
+    ),
+]
+Dataset = Annotated[
+    str,
+    matching(r"[A-Za-z][A-Za-z0-9_.:-]*(/[A-Za-z0-9_.:-]+)*", "a ZFS pool or dataset like tank/vms"),
+]
+
+
+class Content(StrEnum):
+    """What a storage may hold."""
+
+    IMAGES = "images"
+    ROOTDIR = "rootdir"
+    BACKUP = "backup"
+    ISO = "iso"
+    VZTMPL = "vztmpl"
+    SNIPPETS = "snippets"
+    IMPORT = "import"
+    VM_VOL = "vm-vol"
+    VM_STATE = "vm-state"
+    CT_VOL = "ct-vol"
+
+
+@frozen(kw_only=True)
+class Storage:
+    """A storage of Proxmox VE on what exists on the host. provd never creates a pool or file system."""
+
+    id: ConfigId
+    content: tuple[Content, ...]
+    pool: Dataset | None = None
+    """A ZFS pool or dataset."""
+    path: Annotated[str, parse_path] | None = None
+    vgname: ConfigId | None = None
+    thinpool: ConfigId | None = None
+    """In the volume group. None: LVM volumes of full size."""
+
+    @property
+    def type(self) -> str:
+        """In Proxmox VE."""
+        if self.vgname is not None:
+            return "lvmthin" if self.thinpool is not None else "lvm"
+        return "zfspool" if self.pool is not None else "dir"
+
+    def validation_errors(self) -> Iterator[Problem]:
+        if [self.pool, self.path, self.vgname].count(None) != 2:
+            yield (), "needs one of pool, path and vgname"
+        if self.thinpool is not None and self.vgname is None:
+            yield ("thinpool",), "needs vgname"
+
+
+@frozen(kw_only=True)
+class Acme:
+    """Of the cluster: *Datacenter → ACME*."""
+
+    account: ConfigId = "default"
+    plugin: ConfigId | None = None
+    """For the DNS challenge. None: the certificate authority connects to the host on port 80."""
+
+
+class Repositories(StrEnum):
+    """Where Proxmox VE gets its updates."""
+
+    NO_SUBSCRIPTION = "no-subscription"
+    ENTERPRISE = "enterprise"
+
+
+@frozen(kw_only=True)
+class Profile:
+    """None: provd leaves the setting as the installer made it."""
+
+    network: tuple[Interface, ...] | None = None
+    repositories: Repositories | None = None
+    subscription_key: Annotated[str, parse_subscription_key] | None = None
+    packages: tuple[Package, ...] | None = None
+    microcode: bool | None = None
+    """Install updates for the processor."""
+    kernel_arguments: tuple[KernelArgument, ...] | None = None
+    ntp: tuple[TimeServer, ...] | None = None
+    """Time servers, in place of Debian's."""
+    dns: tuple[IPv4Address | IPv6Address, ...] | None = None
+    pci_passthrough: tuple[PciId, ...] | None = None
+    """Devices that guests use, not the host."""
+    storage: tuple[Storage, ...] | None = None
+    acme: Acme | None = None
+    """Where the host gets the certificate for its name."""
+    ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] | None = None
+    """Public keys of people who log in to this host as root."""
+    script: ScriptName | None = None
+    """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
+
+    def validation_errors(self) -> Iterator[Problem]:
+        for path, problem in network_problems(self.network) if self.network is not None else ():
+            yield ("network", *path), problem
+        if self.subscription_key and self.repositories is Repositories.NO_SUBSCRIPTION:
+            yield ("subscription_key",), "needs the repositories: enterprise"
+        if len(self.dns or ()) > 3:
+            yield ("dns",), "has more than three servers, and the system ignores the others"
+
+    def over(self, base: "Profile") -> "Profile":
+        """These settings, and those of `base` where this profile has none."""
+        own = {name: value for name, value in attrs.asdict(self, recurse=False).items() if value is not None}
+        return attrs.evolve(base, **own)
+
+
+NO_PROFILE = Profile()

@@ -1,0 +1,229 @@
+"""For each cause of a missing copy: what is wrong, and the step in Proxmox VE that corrects it."""
+
+import shlex
+from collections.abc import Iterator, Sequence
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import program_of
+from provd.domain.recovery.forecast.result import Cause, GuestForecast, Reason, VolumeForecast
+from provd.domain.text.wording import listed
+
+MOST_NAMED = 8
+_JOBS = "Under Datacenter > Backup in Proxmox VE"
+
+
+@frozen
+class Command:
+    node: str
+    """Run it there, as root."""
+    line: str
+
+
+@frozen
+class Step:
+    message: str
+    advice: str
+    commands: tuple[Command, ...] = ()
+
+
+@frozen
+class Exposed:
+    node: str
+    """The one whose death is assumed."""
+    guest: GuestForecast
+    volume: VolumeForecast
+
+
+def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
+    guests = sorted({one.guest.vmid: one.guest for one in exposed}.values(), key=lambda one: one.vmid)
+    names, nodes = listed([one.label for one in guests], MOST_NAMED), sorted({one.node for one in exposed})
+    each = (f"{one.volume.key} of {one.guest.label} ({one.volume.name})" for one in exposed)
+    volumes = listed(list(dict.fromkeys(each)), MOST_NAMED)
+    subject, lack = cause.subject, f"There is no recent and complete backup of {names}"
+    job, run = f"/cluster/backup/{subject}", tuple(_back_up(guests, cause.storage))
+
+    def pvesh(*arguments: str) -> tuple[Command, ...]:
+        return (Command(guests[0].node, shlex.join(["pvesh", *arguments])), *run)
+
+    match cause.reason:
+        case Reason.NO_JOB | Reason.STORAGE_DIES:
+            vmids = ",".join(str(one.vmid) for one in guests)
+            return Step(
+                _dies(subject, names, nodes) if subject else f"{lack}, and provd found no job for that.",
+                f"{_JOBS}, add a job that saves {names} to {cause.storage}, and press “Run now”. "
+                "Without a retention in the job or the storage, its backups pile up.",
+                pvesh(
+                    "create",
+                    "/cluster/backup",
+                    "--vmid",
+                    vmids,
+                    "--storage",
+                    cause.storage,
+                    "--schedule",
+                    "02:00",
+                    "--compress",
+                    "zstd",
+                ),
+            )
+        case Reason.NO_STORAGE:
+            return Step(
+                _dies(subject, names, nodes) if subject else f"{lack} on another machine.",
+                "Under Datacenter > Storage in Proxmox VE, add a NAS or a Proxmox Backup Server on another "
+                "machine. Then add a backup job for it, and press “Run now”.",
+            )
+        case Reason.STORAGE_DISABLED:
+            return Step(
+                f"provd cannot look for backups of {names} on {subject}, because that storage is disabled.",
+                "Start its server, enable it under Datacenter > Storage in Proxmox VE, and check again. "
+                "If it is off most of the time or gone, add a job for a storage that is always on.",
+            )
+        case Reason.HOLDS_BACKUPS:
+            return Step(
+                f"Backups leave out {volumes}, which seems to hold {subject}.",
+                "If it only has backups, also save those guests to another machine, and mark it as "
+                f"expendable. Otherwise take {names} out of each job for {subject} before you add that data "
+                "to a backup, or that job saves it into itself until it is full.",
+            )
+        case Reason.JOB_DISABLED:
+            return Step(
+                f"{lack}, because the backup job {subject} is disabled.",
+                f"{_JOBS}, enable that job, and press “Run now”.",
+                pvesh("set", job, "--enabled", "1"),
+            )
+        case Reason.JOB_ELSEWHERE:
+            return Step(
+                f"{lack}, because the backup job {subject} only runs on another node.",
+                f"{_JOBS}, let that job run on all nodes, and press “Run now”.",
+                pvesh("set", job, "--delete", "node"),
+            )
+        case Reason.JOB_WITHOUT_RESULT:
+            return Step(
+                f"{lack}, although the backup job {subject} should make one.",
+                f"{_JOBS}, press “Run now” for that job. If it fails, its log says why. "
+                "It has to run at least weekly.",
+                run,
+            )
+        case Reason.SHARED_ID:
+            return Step(
+                f"{lack}. The newest backups with such an ID on {subject} are of another guest.",
+                f"{shared_id_advice(subject)} Then back the guests up.",
+                run,
+            )
+        case Reason.TOO_LARGE:
+            return Step(
+                f"There is no recent backup of {volumes}, and one may not fit on the storage {subject}.",
+                "A full storage fails the backups of all its guests. Compare the used space with the free "
+                "space in `pvesm status`, and only back such a volume up to a storage that has the room. "
+                "If you save it in another way, leave “Backup” unticked, and mark it as expendable.",
+            )
+        case Reason.EXCLUDED:
+            locked = listed([one.label for one in guests if _refuses_edits(one)], MOST_NAMED)
+            first = f"Turn “Protection” off meanwhile, under Options of {locked}. " if locked else ""
+            return Step(
+                f"Backups leave out {volumes}.",
+                "In Proxmox VE, edit each such volume under Hardware or Resources, and tick “Backup”. "
+                f"A running container needs a restart for that. {first}Then back the guest up.",
+                (*(it for one in guests for it in _include(one, exposed)), *run),
+            )
+        case Reason.MISSING:
+            return Step(
+                f"No backup can be made of a volume that is missing already: {volumes}.",
+                f"`provd host guests {guests[0].node.lower()}` shows what provd can bring back. Otherwise "
+                "restore a backup under a new ID in Proxmox VE, or mark the volume as expendable.",
+            )
+        case Reason.UNUSED:
+            return Step(
+                f"No backup has a disk that is not attached: {volumes}.",
+                "If you need its data, attach it under Hardware or Resources in Proxmox VE, tick “Backup”, "
+                "and back the guest up. Otherwise mark it as expendable.",
+            )
+        case Reason.OUTSIDE:
+            return Step(
+                f"The backups of Proxmox VE do not have {volumes}.",
+                "Move that data into a volume with “Backup” ticked, as in `provd manual forecast`. "
+                "If you save it in another way, mark it as expendable.",
+            )
+        case Reason.PATHS:
+            paths = listed(sorted({one.volume.name for one in exposed}), MOST_NAMED)
+            homes = sorted({one.node for one in guests})
+            where = f"the backup job {subject}" if subject else f"/etc/vzdump.conf of {listed(homes)}"
+            edits = (
+                Command(one, "sed -i '/^[[:space:]]*exclude-path:/s/^/#/' /etc/vzdump.conf") for one in homes
+            )
+            return Step(
+                f"The backups of {names} leave out {paths}, because {where} says so.",
+                "Remove `exclude-path` there, and back the guests up. If you can do without those files, "
+                "mark them as expendable.",
+                pvesh("set", job, "--delete", "exclude-path") if subject else (*edits, *run),
+            )
+        case Reason.UNSEEN:
+            return Step(
+                f"provd could not read {subject}, so {names} may have data that is in no backup.",
+                "Make sure that provd can log in to the nodes: `provd cluster check`. Then check again.",
+            )
+        case Reason.REPLICATION if cause.is_disabled:
+            return Step(
+                f"The replication job {subject} of {names} is disabled.",
+                "Its replica can have data that the guest lacks, and the next run overwrites it. Save what "
+                "you need from it. Then enable the job under Replication of that guest in Proxmox VE.",
+            )
+        case Reason.REPLICATION:
+            return Step(
+                f"The replication job {subject} has not copied {names} lately.",
+                "Under Replication of that guest in Proxmox VE, press “Schedule now”. "
+                "If it fails, its log says why.",
+                (Command(guests[0].node, shlex.join(["pvesr", "schedule-now", subject])),),
+            )
+        case Reason.CLOCK:
+            return Step(
+                f"The copy that provd would use for {names} has a date in the future, so it may be old.",
+                "Compare `date` on the nodes and on provd's machine, and correct the wrong clock. If a "
+                "backup keeps such a date, make a new one, and then move the other one off the storage.",
+            )
+        case Reason.UNREAD:
+            return Step(
+                f"provd could not read {subject}, so it cannot tell what would be left of {names}.",
+                "Make its server answer, and mount that share on the node. Then check again."
+                if subject.startswith("/")
+                else "Make it answer: `pvesm status` on a node shows each storage. Then check again.",
+            )
+
+
+def shared_id_advice(storages: str) -> str:
+    return (
+        f"If another cluster saves a guest with the same ID to {storages}, give each cluster its own "
+        "namespace or directory there. Otherwise the retention of one deletes the backups of the other."
+    )
+
+
+def _dies(storage: str, names: str, nodes: Sequence[str]) -> str:
+    node = "their node" if nodes[1:] else nodes[0]
+    return f"The backups of {names} are on {storage}, which cannot be read without {node}."
+
+
+def _back_up(guests: Sequence[GuestForecast], storage: str) -> Iterator[Command]:
+    """By default, vzdump deletes older backups."""
+    for node in sorted({one.node for one in guests if storage}):
+        vmids = [str(one.vmid) for one in guests if one.node == node]
+        options = ["--storage", storage, "--compress", "zstd", "--prune-backups", "keep-all=1"]
+        yield Command(node, shlex.join(["vzdump", *vmids, *options]))
+
+
+def _refuses_edits(guest: GuestForecast) -> bool:
+    """The protection of a virtual machine only refuses to remove a disk."""
+    return guest.kind == "lxc" and guest.is_protected
+
+
+def _include(guest: GuestForecast, exposed: Sequence[Exposed]) -> Iterator[Command]:
+    """The command reads the volume itself, because that may have moved since the forecast."""
+    program, vmid = program_of(guest.kind), guest.vmid
+    if is_locked := _refuses_edits(guest):
+        yield Command(guest.node, f"pct set {vmid} --protection 0")
+    for key in sorted({one.volume.key for one in exposed if one.guest.vmid == vmid}):
+        present = f"{program} config {vmid} | sed -n 's/,backup=[^,]*//; s/^{key}: //p'"
+        yield Command(guest.node, f'{program} set {vmid} --{key} "$({present}),backup=1"')
+    if is_locked:
+        yield Command(guest.node, f"pct set {vmid} --protection 1")
+    if guest.kind == "lxc" and guest.runs:
+        yield Command(guest.node, f"pct reboot {vmid}")

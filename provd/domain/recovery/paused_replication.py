@@ -1,0 +1,132 @@
+"""Paused replication jobs, and the rule that tells an old volume from a mere replica."""
+
+from collections.abc import Collection
+from itertools import count
+from typing import Self
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.recovery.failback import Line
+from provd.domain.text.wording import listed
+
+REPLICATION_SNAPSHOT = "__replicate_"
+"""A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
+
+MAY_STAY_OFF = "`provd status` says if a node has to stay off"
+"""It follows the advice to start a node in messages that do not know whether a job points at that node."""
+
+WITHOUT_PROVD = (
+    "If HA has started the replica of a guest, first find its job to the dead node with `pvesr list`, and "
+    "run `pvesr delete JOBID --force`, or it overwrites the newer data there. Save the volumes on that "
+    "node before you create the job again."
+)
+
+
+@frozen
+class ZfsSnapshot:
+    name: str
+    guid: str
+    """It is the same in each copy."""
+    written: int
+    """Bytes since the snapshot before it."""
+
+
+@frozen
+class Dataset:
+    name: str
+    used: int
+    written: int
+    """Bytes since its newest snapshot."""
+    snapshots: tuple[ZfsSnapshot, ...] = ()
+    """The oldest comes first."""
+
+    @property
+    def replication_snapshots(self) -> list[str]:
+        return [
+            snapshot.name for snapshot in self.snapshots if snapshot.name.startswith(REPLICATION_SNAPSHOT)
+        ]
+
+    def has_own_data(self, guids: Collection[str]) -> bool:
+        """Whether anything was written to it after the newest snapshot that has one of these GUIDs."""
+        written = self.written
+        for snapshot in reversed(self.snapshots):
+            if snapshot.guid in guids:
+                return written > 0
+            written += snapshot.written
+        return True
+
+
+@frozen(kw_only=True)
+class PausedJob:
+    id: str
+    target: str
+    was_enabled: bool
+    is_removed: bool = False
+    """provd has removed it, or is about to. Otherwise it is only disabled."""
+    stays_removed: bool = False
+    """The owner had ordered its removal, so it does not come back. Its replica is still there."""
+    options: tuple[Line, ...] = ()
+    """For `pvesr create-local-job`."""
+
+    def is_same_as(self, existing: ReplicationJob, guest_node: str) -> bool:
+        """Whether an existing job with its ID is this one, and not a new one that has reused the ID."""
+        # provd can stop between its record and the removal. Such a job is still there, and can turn around.
+        has_turned = not existing.is_active and self.target == guest_node
+        return not self.is_removed or has_turned or existing.target == self.target
+
+
+@frozen(kw_only=True)
+class PausedReplication:
+    """The undo for the jobs of one guest. It is saved before each change."""
+
+    vmid: int
+    settings: dict[str, str]
+    """Its configuration before the pause. That identifies it, and the slots of its old volumes."""
+    nodes: tuple[str, ...] = ()
+    """The ends of its jobs."""
+    jobs: tuple[PausedJob, ...] = ()
+    listed_by: str = ""
+    """A host that has the unfinished step but no copy, because neither end of a job is a host."""
+
+    @property
+    def warning(self) -> str:
+        """What an owner has to know who takes the cluster away from provd."""
+        jobs = listed([f"{job.id} to {job.target}" for job in self.jobs])
+        return (
+            f"The replication of guest {self.vmid} stays paused ({jobs}) until you connect again. A job that "
+            "you add or enable yourself can overwrite newer data on its target"
+        )
+
+    def job(self, job_id: str) -> PausedJob | None:
+        return next((job for job in self.jobs if job.id == job_id), None)
+
+    def with_job(self, job: PausedJob) -> Self:
+        return evolve(self, jobs=(*self.without_job(job.id).jobs, job))
+
+    def without_job(self, job_id: str) -> Self:
+        return evolve(self, jobs=tuple(job for job in self.jobs if job.id != job_id))
+
+    def following(self, guest_node: str, existing: Collection[ReplicationJob]) -> Self:
+        """Return the record with the targets that its jobs need now, after the guest or its jobs changed.
+
+        A removed job to the guest's own node turns around, as a real one does. A job that the owner has
+        deleted, or replaced with a new one, is left out. One that is only marked for removal stays.
+        """
+        live = {job.id: job for job in existing}
+        jobs, missing = [], []
+        for job in self.jobs:
+            if (now := live.get(job.id)) and job.is_same_as(now, guest_node):
+                jobs.append(evolve(job, target=now.target, stays_removed=now.removing))
+            elif job.is_removed:
+                missing.append(job)
+        taken_ids = {*live, *(job.id for job in self.jobs)}
+        taken_nodes = {guest_node, *(job.target for job in jobs)}
+        taken_nodes.update(job.target for job in existing if not job.removing)
+        for job in sorted(missing, key=lambda job: (job.target in taken_nodes, job.stays_removed)):
+            if free := [node for node in (job.target, *self.nodes) if node not in taken_nodes]:
+                unused = (name for number in count() if (name := f"{self.vmid}-{number}") not in taken_ids)
+                jobs.append(evolve(job, id=next(unused) if job.id in live else job.id, target=free[0]))
+                taken_ids.add(jobs[-1].id)
+                taken_nodes.add(free[0])
+        return evolve(self, jobs=tuple(sorted(jobs, key=lambda job: job.id)))

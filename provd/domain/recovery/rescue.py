@@ -1,0 +1,195 @@
+"""What an owner asks of a rescue, and the plan that answers it."""
+
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import field, frozen
+
+from provd.domain.checks import Check
+from provd.domain.guests.guest_orders import GuestAction, GuestOrder, GuestOrders
+
+
+@frozen(kw_only=True)
+class GuestChoice:
+    vmid: int
+    target: str = ""
+    """The node that takes it. Default: provd chooses."""
+    backup: str = ""
+    """The volume ID of the backup to restore. Default: its best source."""
+    without: tuple[str, ...] = ()
+    """It may come without these volumes, devices and settings, like `mp0`, `usb0` or `net1`."""
+    storages: Mapping[str, str] = field(factory=dict, hash=False)
+    """The storage for each volume that is restored, by its key. Default: provd chooses."""
+    overcommit: bool = False
+    """Your word that it uses less memory and thin space than it has, so that it fits on a smaller node."""
+
+
+@frozen(kw_only=True)
+class RescueRequest:
+    leave_out: tuple[int, ...] = ()
+    """These guests stay where they are."""
+    guests: tuple[GuestChoice, ...] = ()
+    """Choices for single guests. The others come as provd plans it."""
+    only_chosen: bool = False
+    """No guest comes that `guests` does not name. The confirmation of a plan sets this."""
+    old_system_is_off: bool = False
+    """Your word that the offline node is off and stays off. Needed unless a power driver reports it."""
+    lower_expected_votes: bool = False
+    """In a cluster of two, the survivor may decide alone."""
+
+    def choice(self, vmid: int) -> GuestChoice:
+        return next((one for one in self.guests if one.vmid == vmid), GuestChoice(vmid=vmid))
+
+
+class Source(StrEnum):
+    SHARED = "shared"
+    """Its own disks: on shared storage, or where an earlier rescue has put them."""
+    REPLICA = "replica"
+    BACKUP = "backup"
+
+
+_ACTIONS = {
+    Source.SHARED: GuestAction.START,
+    Source.REPLICA: GuestAction.REPLICA,
+    Source.BACKUP: GuestAction.RESTORE,
+}
+
+
+class Verdict(StrEnum):
+    COMES = "comes"
+    NEEDS_CONSENT = "needs_consent"
+    """It comes if the request accepts its losses, and those of the servers that it needs."""
+    CANNOT_COME = "cannot_come"
+    LEFT_OUT = "left_out"
+    BY_HA = "by_ha"
+    """HA recovers it, and provd waits for that."""
+    DONE = "done"
+    """It is on another node already."""
+
+
+@frozen
+class Loss:
+    key: str
+    """Of its configuration, like `mp0` or `usb0`."""
+    reason: str
+    """A clause like `pve1 lacks the bridge vmbr1`."""
+    needs_consent: bool = True
+    """False for a CD image from which the guest does not boot."""
+
+
+def real_losses(losses: Iterable[Loss]) -> list[Loss]:
+    """Return the losses apart from ejected CD images."""
+    return [loss for loss in losses if loss.needs_consent]
+
+
+@frozen
+class BackupChoice:
+    volume: str
+    at: datetime
+
+
+@frozen(kw_only=True)
+class PlannedGuest:
+    vmid: int
+    kind: str
+    name: str
+    verdict: Verdict
+    message: str
+    """What happens to it or why it stays, in sentences. They repeat neither `losses` nor `advice`."""
+    advice: str = ""
+    source: Source | None = None
+    target: str = ""
+    data_at: datetime | None = None
+    """The time of its replica or backup. None: its data is current, or its backup is chosen later."""
+    backup: str = ""
+    losses: tuple[Loss, ...] = ()
+    """What it comes without."""
+    storages: Mapping[str, str] = field(factory=dict)
+    """For each restored volume, by its key."""
+    after: tuple[int, ...] = ()
+    """The guests that serve its disks or its backup."""
+    starts: bool = False
+    starts_for: tuple[int, ...] = ()
+    """It was off, and only starts because these guests wait for it."""
+    needs_overcommit: bool = False
+    """It only fits with `overcommit`."""
+    targets: tuple[str, ...] = ()
+    """The nodes that could take it."""
+    backups: tuple[BackupChoice, ...] = ()
+    """The newest comes first. provd opens one only when it is chosen."""
+
+    @property
+    def stays_behind(self) -> bool:
+        """Although the owner has not left it out."""
+        return self.verdict in (Verdict.NEEDS_CONSENT, Verdict.CANNOT_COME)
+
+    @property
+    def has_real_loss(self) -> bool:
+        return bool(real_losses(self.losses))
+
+    @property
+    def why_it_stays(self) -> str:
+        if self.verdict is Verdict.CANNOT_COME:
+            return f"{self.message} {self.advice}"
+        losses = " and ".join(f"{loss.key} ({loss.reason})" for loss in real_losses(self.losses))
+        cause = f"It would come without {losses}." if losses else "Its server would come with losses."
+        return f"{cause} Accept that in the dialog, with `--accept-missing`, or with `without` in the API."
+
+
+@frozen(kw_only=True)
+class RescuePlan:
+    node: str
+    at: datetime
+    request: RescueRequest
+    checks: tuple[Check, ...]
+    guests: tuple[PlannedGuest, ...] = ()
+    """Servers come before their clients."""
+    lowers_votes: bool = False
+    """The survivor has no quorum until the rescue lowers the expected votes."""
+    needs_word: bool = False
+    """Only the owner can tell that the old system is off, and the request does not say so."""
+
+    @property
+    def is_blocked(self) -> bool:
+        return any(one.blocks for one in self.checks)
+
+    @property
+    def has_work(self) -> bool:
+        return self.lowers_votes or bool(self.orders().guests)
+
+    def orders(self) -> GuestOrders:
+        guests = tuple(
+            GuestOrder(
+                vmid=one.vmid,
+                action=_ACTIONS[one.source],
+                backup=one.backup,
+                start=one.starts,
+                without=tuple(loss.key for loss in one.losses),
+                target=one.target,
+                storages=one.storages,
+                after=one.after,
+            )
+            for one in self.guests
+            if not one.stays_behind and one.source is not None
+        )
+        return GuestOrders(
+            guests=guests,
+            old_system_is_off=self.request.old_system_is_off,
+            lower_expected_votes=self.request.lower_expected_votes,
+        )
+
+    def accepted(self) -> tuple[GuestChoice, ...]:
+        """The choices that confirm this plan: its targets, storages and backups, and exactly its losses."""
+        return tuple(
+            GuestChoice(
+                vmid=one.vmid,
+                target=one.target,
+                backup=one.backup,
+                without=tuple(loss.key for loss in one.losses),
+                storages=one.storages,
+                overcommit=self.request.choice(one.vmid).overcommit,
+            )
+            for one in self.guests
+            if one.target
+        )

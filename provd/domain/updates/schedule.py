@@ -1,0 +1,184 @@
+"""When updates of the cluster recur, and what an update may do while nobody watches. All pure functions."""
+
+from collections.abc import Container, Iterator, Sequence
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from enum import StrEnum
+from itertools import count, takewhile
+from typing import Annotated
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import Invalid
+from provd.domain.operations import Operation, Outcome
+from provd.domain.provisioning.timezones import TIMEZONES
+from provd.domain.text.wording import listed
+from provd.domain.updates.packages import Outlook, Updates
+from provd.domain.updates.rollout import Window
+
+DAY = timedelta(days=1)
+NOT_STARTED = "the scheduled update did not start"
+STARTED_BY = "the schedule"
+HOW_TO_RESUME = (
+    "No scheduled update starts until you resume the schedule, on the page Updates or with "
+    "`provd cluster schedule resume`"
+)
+
+
+class Weekday(StrEnum):
+    MONDAY = "monday"
+    TUESDAY = "tuesday"
+    WEDNESDAY = "wednesday"
+    THURSDAY = "thursday"
+    FRIDAY = "friday"
+    SATURDAY = "saturday"
+    SUNDAY = "sunday"
+
+
+class Week(StrEnum):
+    """Which of these weekdays in a month."""
+
+    EVERY = "every"
+    FIRST = "first"
+    SECOND = "second"
+    THIRD = "third"
+    FOURTH = "fourth"
+    LAST = "last"
+
+
+def parse_zone(text: str) -> str:
+    if text.strip() not in TIMEZONES:
+        raise Invalid(f"{text[:40]!r} is not a time zone: use a name like Europe/Vienna, or UTC", "timezone")
+    return text.strip()
+
+
+@frozen(kw_only=True)
+class Schedule:
+    weekday: Weekday
+    """The day on which the window opens."""
+    week: Week = Week.EVERY
+    """`every` is weekly. The others are monthly, like the first Sunday."""
+    window: Annotated[Window, Window.parse]
+    """Like `02:00-05:00`, in the schedule's time zone. It can include midnight."""
+    timezone: Annotated[str, parse_zone] | None = None
+    """Like `Europe/Vienna`. Default: that of the present schedule, or else that of provd's machine."""
+    restart_guests: bool = False
+    """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
+    shut_down_guests: bool = False
+    """Allow provd to shut down guests that cannot move, and to start them again after the restart."""
+    restart_hosts: bool = True
+    """False: only install the updates, also if a restart is due."""
+
+    def __str__(self) -> str:
+        day = self.weekday.capitalize()
+        days = f"every {day}" if self.week is Week.EVERY else f"the {self.week} {day} of each month"
+        return f"{days}, {self.window}"
+
+    @property
+    def options(self) -> str:
+        """For people, without full stop."""
+        if not self.restart_hosts:
+            return "no node restarts"
+        allowed = {
+            "nodes restart if needed": True,
+            "guests that cannot migrate live may restart": self.restart_guests,
+            "guests that cannot migrate at all may be shut down": self.shut_down_guests,
+        }
+        return ", ".join(words for words, chosen in allowed.items() if chosen)
+
+    def opens_on(self, day: date) -> bool:
+        if list(Weekday)[day.weekday()] is not self.weekday:
+            return False
+        if self.week is Week.LAST:
+            return (day + 7 * DAY).month != day.month
+        return self.week in (Week.EVERY, (*_NUMBERED, Week.LAST)[(day.day - 1) // 7])
+
+
+_NUMBERED = (Week.FIRST, Week.SECOND, Week.THIRD, Week.FOURTH)
+
+
+@frozen(kw_only=True)
+class Opening:
+    """One window of a schedule."""
+
+    name: str
+    """Its local start, like `2026-10-25 02:00`. An hour that comes twice has one name."""
+    opens_at: datetime
+    closes_at: datetime
+
+
+class RunResult(StrEnum):
+    """What became of a window."""
+
+    RUNNING = "running"
+    DONE = "done"
+    UP_TO_DATE = "up_to_date"
+    NOT_STARTED = "not_started"
+    UNFINISHED = "unfinished"
+    """The window closed, or an operator ended the run."""
+    FAILED = "failed"
+
+
+@frozen(kw_only=True)
+class Run:
+    at: datetime
+    result: RunResult
+    message: str
+    """A sentence without full stop."""
+
+
+def next_opening(schedule: Schedule, at: datetime, used: Container[str], zone: tzinfo | None) -> Opening:
+    """The first window that has not closed, and whose name is not `used`. `zone` None: the local one."""
+    return next(one for one in _openings(schedule, at, zone) if at < one.closes_at and one.name not in used)
+
+
+def last_closed(schedule: Schedule, since: datetime, at: datetime, zone: tzinfo | None) -> Opening | None:
+    """The last window that has closed between the two times."""
+    closed = list(
+        takewhile(lambda one: one.closes_at <= at, _openings(schedule, max(since, at - 40 * DAY), zone))
+    )
+    return closed[-1] if closed and closed[-1].closes_at > since else None
+
+
+def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator[Opening]:
+    def moment(day: date, clock: time) -> datetime:
+        # `timestamp` takes the first of two equal local times, and moves one that is skipped forward.
+        return datetime.fromtimestamp(datetime.combine(day, clock, zone).timestamp(), UTC)
+
+    start, end, today = schedule.window.start, schedule.window.end, at.astimezone(zone).date()
+    for day in filter(schedule.opens_on, (today + days * DAY for days in count(-1))):
+        last_day = day if start < end else day + DAY
+        opens_at, closes_at = moment(day, start), moment(last_day, end)
+        if closes_at <= opens_at:  # Daylight saving time has skipped the window.
+            closes_at = opens_at + (datetime.combine(last_day, end) - datetime.combine(day, start))
+        yield Opening(name=f"{day} {start:%H:%M}", opens_at=opens_at, closes_at=closes_at)
+
+
+def is_current(found: Updates | str | None) -> bool:
+    """The member is known to have nothing to install. Otherwise the checks of an update say what is wrong."""
+    return isinstance(found, Updates) and not (found.packages or found.apt_errors or found.repository_errors)
+
+
+def suspension(failures: Sequence[Operation]) -> str:
+    """Why no scheduled update may start, without full stop. Empty: one may.
+
+    `failures` are the updates and restarts that did not succeed, and that nobody has accepted. The same
+    packages could do the same to the next member.
+    """
+    return listed(
+        [
+            f"{one.noun} {one.id} of {one.hostname} "
+            f"{'was cancelled' if one.outcome is Outcome.CANCELLED else 'failed'}"
+            for one in failures
+        ]
+    )
+
+
+def keeps_running(own: Guest, outlook: Outlook) -> bool:
+    """Whether provd, in the guest `own`, goes on by itself if its member restarts as in `outlook`.
+
+    It does after a live migration, and after its container has moved. Without an expected restart, `outlook`
+    has no plan for the guests.
+    """
+    stopped = (*outlook.shut_down, *(one for one in outlook.moved_with_restart if one.kind != "lxc"))
+    return outlook.restarts and all(one.vmid != own.vmid for one in stopped)

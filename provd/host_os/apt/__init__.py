@@ -1,0 +1,1 @@
+"""Updates of running members: what apt plans, the installation, and the restart."""

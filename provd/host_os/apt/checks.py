@@ -1,0 +1,167 @@
+"""Whether provd may install what apt plans. Pure functions of what the member has reported."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+
+from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.text.wording import listed, size
+from provd.domain.updates.packages import Obstacle, Updates
+from provd.host_os.kernels.remove import FINISH_REMOVAL
+
+ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
+RELEASES = {
+    "proxmox-ve": "Proxmox VE",
+    "pve-manager": "Proxmox VE",
+    "base-files": "Debian",
+    "ceph-base": "Ceph",
+}
+"""The major version of each package is the release of a product."""
+
+FINISH_PACKAGES = (
+    "Unless apt still runs on the node, run `dpkg --configure -a` there, and then "
+    "`apt-get -f install --no-remove`, even if the first fails. If `dpkg --audit` still lists a package, "
+    "run `apt-get install --reinstall --no-remove PACKAGE`."
+)
+"""dpkg installs no missing dependency, and only a reinstallation repairs a half-unpacked package."""
+
+RESERVE = 512 << 20
+"""Bytes that must stay free. dpkg unpacks each file beside the old one, and /etc/pve needs the same disk."""
+KERNEL_BYTES = 160 << 20
+"""In /boot, for a kernel with its initramfs."""
+
+PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
+REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
+_NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
+"""How apt says that it has not reached a server."""
+
+
+def check_updates(name: str, found: Updates) -> list[Check]:
+    checks = [_repositories(name, found), *_plan(name, found)]
+    return [*checks, _space(name, found)] if found.packages else checks
+
+
+def check_obstacle(name: str, found: Updates) -> Check:
+    """For a member that has one."""
+    if found.obstacle is Obstacle.NO_REPOSITORY:
+        return _no_repository(name)
+    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _repositories(name, found)
+
+
+def _no_repository(name: str) -> Check:
+    return warning(
+        "repositories",
+        f"{name} has no repository of Proxmox VE, so it only gets other updates.",
+        advice=f"Add one. {REPOSITORIES}",
+    )
+
+
+def _repositories(name: str, found: Updates) -> Check:
+    if errors := "; ".join(found.repository_errors):
+        advice = f"Correct or disable it. {REPOSITORIES}"
+        if found.obstacle is Obstacle.SUBSCRIPTION:
+            advice = (
+                "The enterprise repository needs a subscription. Enter its key, or disable each enterprise "
+                f"repository and add No-Subscription. {REPOSITORIES}"
+            )
+        elif any(map(_NO_NETWORK.search, found.repository_errors)):
+            advice = (
+                f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
+                f"first. If both work, correct the address of the repository. {REPOSITORIES}"
+            )
+        return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)
+    if found.other_releases and not found.codename:
+        return warning(
+            "repositories",
+            f"provd could not read which release of Debian {name} runs, so it cannot tell whether these "
+            f"repositories fit: {listed(found.other_releases)}.",
+            advice="Check VERSION_CODENAME in /etc/os-release.",
+        )
+    if found.other_releases:
+        return warning(
+            "repositories",
+            f"{name} runs Debian {found.codename}, but has a repository for another release: "
+            f"{listed(found.other_releases)}.",
+            advice=f"Change it to {found.codename}, or its packages get no suitable updates. {REPOSITORIES}",
+        )
+    if not found.has_pve_repository:
+        return _no_repository(name)
+    return ok("repositories", f"All repositories of {name} answer.")
+
+
+def _plan(name: str, found: Updates) -> Iterator[Check]:
+    if errors := "; ".join(found.apt_errors):
+        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(found))
+        return
+    removed = [one.name for one in found.packages if not one.new]
+    evidence = ", ".join(str(one) for one in found.packages if one.new)
+    if lost := ", ".join(one for one in removed if one in ESSENTIAL):
+        yield impossible(
+            "packages",
+            f"The update would remove {lost} from {name}.",
+            f"removed: {', '.join(removed)}",
+            f"Usually a repository is missing, or is for another release. {REPOSITORIES}",
+        )
+    elif removed:
+        yield warning("packages", f"The update removes {', '.join(removed)} from {name}.", evidence)
+    elif found.packages:
+        yield ok("packages", f"The update removes no package from {name}.", evidence)
+    if major := next((one for one in found.packages if one.name in RELEASES and one.changes_major), None):
+        product = RELEASES[major.name]
+        yield impossible(
+            "release",
+            f"The update would change the major release of {product} on {name}: {major}.",
+            advice=f"Follow the upgrade guide of {product}, or go back to the repositories of this release.",
+        )
+    if found.held_back:
+        yield warning(
+            "held back",
+            f"apt holds back {found.held_back} of the packages of {name}.",
+            advice="`apt list --upgradable` on it names them.",
+        )
+
+
+def apt_advice(found: Updates) -> str:
+    older = ", ".join(str(one) for one in found.packages if one.is_downgrade)
+    if older and not found.is_unfinished:
+        return (
+            f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
+            "/etc/apt/preferences.d, or downgrade by hand with `apt-get install --no-remove PACKAGE=VERSION`."
+        )
+    if found.has_half_purged_kernel:  # The repositories may no longer have it for a reinstallation.
+        return f"{FINISH_REMOVAL}."
+    return FINISH_PACKAGES
+
+
+def _space(name: str, found: Updates) -> Check:
+    places = {one.path: one for one in found.space}
+    kernels = sum(one.is_kernel for one in found.packages)
+    wanted = {PACKAGES: found.growth + RESERVE, CACHE: found.download, BOOT: kernels * KERNEL_BYTES}
+    needed: Counter[str] = Counter()
+    for path, count in wanted.items():
+        if path in places:
+            needed[places[path].filesystem] += count
+        elif count:
+            return unknown("disk space", f"{name} did not report the free space in {path}.")
+    for place in found.space:
+        if place.free < needed[place.filesystem]:
+            return impossible(
+                "disk space",
+                f"{name} has {size(place.free)} free in {place.path}, but the update needs "
+                f"{size(needed[place.filesystem])}.",
+                advice="Make room, for example with `apt-get clean` and `apt-get autoremove`. Read the "
+                "list of the latter before you agree: it can have packages that you still use.",
+            )
+    # proxmox-boot-tool copies each new kernel before it removes an old one. These partitions are small, so
+    # the estimate is the running kernel and a quarter.
+    copies = bool(kernels) * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
+    if full := next((one for one in found.boot_partitions if one.free < copies), None):
+        return impossible(
+            "disk space",
+            f"{name} has {size(full.free)} free on the boot partition {full.path}, but the update needs "
+            f"{size(copies)}.",
+            advice="Remove an old kernel of `proxmox-boot-tool kernel list` with `apt-get purge PACKAGE`, "
+            "then run `proxmox-boot-tool refresh`. Keep the running, the newest and a pinned kernel, and "
+            "decline if apt would remove proxmox-ve.",
+        )
+    return ok("disk space", f"{name} has room for the update.", f"{size(places[PACKAGES].free)} free")

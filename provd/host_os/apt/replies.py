@@ -1,0 +1,122 @@
+"""Parses what the commands for updates print. An incomplete reply raises `ClusterFailed`."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.updates.packages import Package, Space, Updates
+from provd.host_os.kernels.installed import has_half_purged, parse_kernels
+from provd.system.ssh import Completed
+
+_INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
+_REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")
+_SIZE = r"([\d.,]+) ?([kMGTP]?)B"
+_SUITE = re.compile(r"(stretch|buster|bullseye|bookworm|trixie|forky|duke|sid)(?:[-/]\S*)? (\S+)")
+"""Names like `stable` do not count: most repositories of other vendors use them for all releases."""
+MOST_ERRORS = 5
+
+
+@frozen
+class Log:
+    """A part of the output of an installation."""
+
+    state: str
+    """`running`, `lost`, or the exit status."""
+    lines: Sequence[str]
+
+
+def parse_updates(done: Completed) -> Updates:
+    found = named_facts(done)
+    plan, sizes = "\n".join(found["plan"]), "\n".join(found["size"])
+    packages, errors = tuple(_packages(found["plan"])), _errors(found["apt_error"])
+    held = re.search(r"(\d+) not upgraded", plan)
+    if not errors and (held is None or (packages and "After this operation" not in sizes)):
+        errors = ("apt-get has printed no complete plan",)
+    if found["unfinished"]:
+        errors += (one_line(f"dpkg has not finished {', '.join(found['unfinished'])}"),)
+    chosen, _, why = "".join(found["choice"]).partition(" ")
+    return Updates(
+        packages=packages,
+        digest="".join(found["digest"]),
+        held_back=int(held[1]) if held is not None else 0,
+        download=_bytes(rf"Need to get {_SIZE}", sizes),
+        growth=_bytes(rf"After this operation, {_SIZE} of additional", sizes),
+        space=tuple(_space(found["space"])),
+        boot_partitions=tuple(_space(found["partition"])),
+        kernel_bytes=sum(int(count) for count in found["kernel_file"] if count.isdecimal()),
+        codename=one_line("".join(found["codename"])),
+        other_releases=tuple(_other_releases(found["suite"], "".join(found["codename"]))),
+        repository_errors=_errors(found["repository_error"]),
+        apt_errors=errors,
+        is_unfinished=bool(found["unfinished"]),
+        has_half_purged_kernel=has_half_purged(found),
+        has_pve_repository=any(name.startswith("pve") for name in found["component"]),
+        kernel=one_line("".join(found["kernel"])),
+        next_kernel=one_line(chosen.removeprefix("-")),
+        kernel_pinned=why not in ("", "newest"),
+        can_unpin=why == "default" and chosen in found["pin"],
+        kernels=tuple(parse_kernels(found)),
+        restart_requested=bool(found["restart"]),
+        ceph=bool(found["ceph"]),
+    )
+
+
+def parse_log(done: Completed) -> Log:
+    if done.exit_status != 0 or not done.stdout:
+        raise _incomplete(done)
+    state, *lines = done.stdout.removesuffix("\n").split("\n")
+    # A progress display returns to the start of its line.
+    return Log(state, [one_line(line.rstrip().rpartition("\r")[2].expandtabs(), 500) for line in lines])
+
+
+def named_facts(done: Completed) -> Mapping[str, Sequence[str]]:
+    """Each line of the reply begins with the name of a fact, and the last one is `end`."""
+    found: defaultdict[str, list[str]] = defaultdict(list)
+    for line in done.stdout.splitlines():
+        name, _, value = line.partition(" ")
+        found[name].append(value)
+    if done.exit_status != 0 or "end" not in found:
+        raise _incomplete(done)
+    return found
+
+
+def _incomplete(done: Completed) -> ClusterFailed:
+    return ClusterFailed(done.last_lines or "its reply is incomplete")
+
+
+def _packages(lines: Sequence[str]) -> Iterator[Package]:
+    for line in lines:
+        if found := _INSTALLED.match(line) or _REMOVED.match(line):
+            name, *versions = (one_line(text or "") for text in found.groups())
+            yield Package(name.partition(":")[0], *versions)
+        elif line.startswith(("Inst ", "Remv ")):
+            raise ClusterFailed(f"provd does not understand the plan of apt: {one_line(line)}")
+
+
+def _errors(lines: Sequence[str]) -> tuple[str, ...]:
+    """The last line only says that there was one."""
+    named = [line.partition(": ")[2] for line in lines[:-1] if "Some index files failed" not in line]
+    return tuple(one_line(line, 300).rstrip(".") for line in (named or lines[-1:])[:MOST_ERRORS])
+
+
+def _bytes(pattern: str, text: str) -> int:
+    found = re.search(pattern, text)
+    if found is None:
+        return 0
+    unit: int = 1000 ** " kMGTP".index(found[2] or " ")
+    return round(float(found[1].replace(",", "")) * unit)
+
+
+def _other_releases(lines: Sequence[str], codename: str) -> list[str]:
+    suites = (found for line in lines if (found := _SUITE.fullmatch(line)))
+    return sorted({one_line(f"{one[1]} ({one[2]})") for one in suites if codename != one[1]})
+
+
+def _space(lines: Sequence[str]) -> Iterator[Space]:
+    for line in lines:
+        if found := re.fullmatch(r"(\S+) (\w+) (\d+) (\d+)", line):
+            yield Space(found[1], found[2], int(found[3]) * int(found[4]))

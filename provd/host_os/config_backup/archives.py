@@ -1,0 +1,236 @@
+"""Archives the files that a rebuild does not restore, and keeps them for some time."""
+
+import re
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from datetime import UTC, datetime
+from functools import partial
+from hashlib import sha256
+from importlib.resources import files as resources
+from pathlib import Path
+from shutil import disk_usage
+
+import trio
+from attrs import define, field, frozen
+
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.config_backup import Archive
+from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError
+from provd.domain.hosts import Host
+from provd.domain.operations import Operation
+from provd.domain.text import wording
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup import covered, trees
+from provd.host_os.config_backup.tar import Entry, encode, members, parents, unreadable
+from provd.host_os.config_backup.transfer import PACK, READERS, Incoming
+from provd.host_os.config_backup.unpackaged_files import find_patterns
+from provd.host_os.restore.coverage import Selection
+from provd.host_os.scripts import cause
+from provd.proxmox.ssh.shell import shell
+from provd.store import hosts
+from provd.store.database import Db, Store, now
+from provd.store.host_os import archives, content
+from provd.store.host_os.content import Reader, Writer
+from provd.system.keys import Seal
+from provd.system.ssh import Completed, OutputStream, Session
+
+RESERVE = 2 << 30
+"""The bytes of provd's disk that archives leave free: enough for a new image and a copy of the database."""
+USABLE = 0.9
+"""The share of the rest that is offered. Lists and the database's pages need the difference."""
+MOST_ENTRIES = 1_000_000
+MOST_SKIPPED = 1 << 30
+"""The bytes of files without room that provd reads to reach the files after them."""
+MOST_NAMED = 1000
+SILENT_SECONDS = 300.0
+PROGRESS_SECONDS = 30.0
+
+_SEND = PACK + resources(__package__).joinpath("send.sh").read_text()
+_UNCOVER = resources(__package__).joinpath("uncover.sh").read_text()
+
+Report = Callable[[Event, str, Level], Awaitable[None]]
+
+
+@frozen(eq=False)
+class Archives:
+    path: Path
+    seal: Seal
+    limit: int
+    """For one archive."""
+    _writing: trio.Lock = field(init=False, factory=trio.Lock)
+
+    def room(self) -> int:
+        """How many bytes a new archive may have."""
+        return max(0, min(self.limit, int(self._spare() * USABLE)))
+
+    def of(self, host: Host) -> list[Archive]:
+        """Newest first. Raises `StoreError`."""
+        if not self.path.exists():
+            return []
+        with archives.open_archives(self.path) as store:
+            return [one for one in store.read(archives.everything) if one.is_of(host)]
+
+    def entries(self, archive: Archive, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+        """Blocks: iterate in a worker thread. Raises `StoreError`."""
+        return trees.read(Reader(self.path, self.seal), archive.tree, seen)
+
+    def taken_by(self, host: Host, operation: Operation) -> Archive | None:
+        """Raises `StoreError`."""
+        return next((one for one in self.of(host) if one.is_from(operation)), None)
+
+    async def take(
+        self,
+        session: Session,
+        host: Host,
+        operation: Operation,
+        wanted: Selection,
+        room: int,
+        report: Report,
+        apart: Iterable[str] = (),
+    ) -> Archive:
+        """One at a time. No tree includes the paths `apart`. `clean` deletes what an interrupted one leaves.
+
+        Raises `ProfileFailed`, `SshFailed` and `StoreError`.
+        """
+        chosen = _Chosen(room, frozenset(path.rstrip("/") for path in wanted.promised))
+        command = shell(_SEND, "\n".join(find_patterns(apart)))
+        if covering := covered.mount_points(wanted.promised):
+            command = f"unshare --mount --propagation private {shell(_UNCOVER, command, *covering)}"
+        paths = encode("\0".join([*wanted.promised, *wanted.usual]))
+        async with self._writing:
+            at = await _later_clock(session)
+            with archives.open_archives(self.path) as store:
+                await content.sweep(store, self.seal, archives.trees)
+                async with session.open_stream(command, paths) as stream:
+                    entries = chosen.of(Incoming(_Transfer(stream, report).receive))
+                    writer = Writer(store, self.seal, self._require_space)
+                    tree = await trio.to_thread.run_sync(trees.write, writer, entries, limiter=READERS)
+                await trio.to_thread.run_sync(self._verify, tree, chosen)
+                if chosen.without_room:
+                    names = wording.listed([one_line(name) for name in chosen.without_room], 20)
+                    message = f"the archive's {wording.size(room)} are full. Lost logs and state: {names}"
+                    await report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
+                await store.write(
+                    lambda db: archives.add(db, host, operation, tree, chosen.files, chosen.size, at)
+                )
+        if (archive := self.taken_by(host, operation)) is None:
+            raise StoreError(f"{self.path} was deleted meanwhile")
+        return archive
+
+    async def clean(self, main: Store, at: datetime | None) -> None:
+        """Delete those that have expired, are unfinished, or whose host was removed.
+
+        `at` None: the time is in doubt, so none expires. Raises `StoreError`.
+        """
+
+        def is_over(archive: Archive, db: Db) -> bool:
+            return (at is not None and archive.expires_at <= at) or hosts.was_removed(db, archive.host_id)
+
+        if not self.path.exists():
+            return
+        async with self._writing:
+            with archives.open_archives(self.path) as store:
+                for archive in store.read(archives.everything):
+                    if main.read(partial(is_over, archive)):
+                        await store.write(partial(archives.remove, archive_id=archive.id))
+                await content.sweep(store, self.seal, archives.trees)
+
+    def _spare(self) -> int:
+        try:
+            return disk_usage(self.path.parent).free - RESERVE
+        except OSError:
+            return 0
+
+    def _require_space(self) -> None:
+        if self._spare() <= 0:
+            raise StoreError(f"the disk of {self.path} has less than {wording.size(RESERVE)} left")
+
+    def _verify(self, tree: int, chosen: "_Chosen") -> None:
+        files = size = 0
+        for _, entry in trees.read(Reader(self.path, self.seal), tree):
+            digest = sha256()
+            for piece in entry.pieces():
+                trio.from_thread.check_cancelled()
+                digest.update(piece)
+            if digest.hexdigest() != entry.digest:
+                raise ContentDamaged("a stored file differs from what was received")
+            files, size = files + (not entry.is_directory), size + entry.size
+        if (files, size) != (chosen.files, chosen.size):
+            raise ContentDamaged("not all files were stored")
+
+
+async def _later_clock(session: Session) -> datetime:
+    """An archive that a slow clock has dated would expire as soon as that clock is set."""
+    seconds = (await session.run("date +%s")).stdout.strip()
+    is_time = re.fullmatch(r"[0-9]{1,10}", seconds)
+    return max(now(), datetime.fromtimestamp(int(seconds), UTC)) if is_time else now()
+
+
+def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:
+    names = wording.listed([one_line(f"/{covered.on_disk(path)}") for path in sorted(paths)])
+    return ProfileFailed(f"since the checks, {names} no longer fits into the archive of {wording.size(room)}")
+
+
+@define
+class _Transfer:
+    """Reports the progress, and fails if the host does."""
+
+    stream: OutputStream
+    report: Report
+    _received: int = 0
+    _has_ended: bool = False
+    _reported_at: float = field(factory=trio.current_time)
+
+    async def receive(self) -> bytes:
+        if trio.current_time() - self._reported_at >= PROGRESS_SECONDS:
+            self._reported_at = trio.current_time()
+            await self.report(
+                Event.ARCHIVE_PROGRESS, f"archiving: {wording.size(self._received)}", Level.INFO
+            )
+        with trio.move_on_after(SILENT_SECONDS):
+            piece = await self.stream.receive()
+            if not piece:
+                await self._finish(await self.stream.result())
+            self._received += len(piece)
+            return piece
+        raise ProfileFailed(f"the host has sent nothing for {wording.duration(SILENT_SECONDS)}")
+
+    async def _finish(self, done: Completed) -> None:
+        if done.exit_status != 0:
+            raise ProfileFailed(cause(done))
+        changed = [f"/{one_line(name)}" for name in re.findall(r"(?m)^changed (.*)", done.stderr)]
+        if changed and not self._has_ended:
+            names = wording.listed(changed, 20)
+            message = f"these files changed while they were archived, so their copies may be broken: {names}"
+            await self.report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
+        self._has_ended = True
+
+
+@define
+class _Chosen:
+    """Chooses the members of an archive that have room, and counts them."""
+
+    room: int
+    promised: frozenset[str]
+    files: int = 0
+    size: int = 0
+    without_room: list[str] = field(factory=list)
+
+    def of(self, stream: Incoming) -> Iterator[tuple[str, Entry, Iterator[bytes]]]:
+        skipped, links = 0, set[int]()
+        for count, (path, entry, size, pieces) in enumerate(members(stream.read)):
+            if any(hash(parent) in links for parent in parents(path)):  # A download could write anywhere.
+                raise unreadable(f"{path} is not in a directory")
+            fits = self.size + size <= self.room
+            skipped += 0 if fits else size
+            if (count >= MOST_ENTRIES or not fits) and not self.promised.isdisjoint((path, *parents(path))):
+                raise outgrown([path], self.room)
+            if count >= MOST_ENTRIES or skipped > MOST_SKIPPED or len(self.without_room) >= MOST_NAMED:
+                self.without_room.insert(0, f"/{path} and all files after it")
+                return
+            if not fits:
+                self.without_room.append(f"/{path}")
+                continue
+            if entry.link:
+                links.add(hash(path))
+            self.files, self.size = self.files + (not entry.is_directory), self.size + size
+            yield path, entry, pieces

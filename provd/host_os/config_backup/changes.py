@@ -1,0 +1,186 @@
+"""What differs between two saved versions of a file."""
+
+import time
+from collections.abc import Iterator, Sequence
+from difflib import Match, SequenceMatcher
+from itertools import pairwise
+
+import trio
+from attrs import frozen
+
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Host
+from provd.domain.text import wording
+from provd.domain.text.file_names import escaped
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup.browsing import (
+    find,
+    from_label,
+    kind_of,
+    label_of,
+    name_of,
+    naming_damage,
+    sources,
+)
+from provd.host_os.config_backup.reading import Saved, SavedFiles
+from provd.host_os.config_backup.tar import Entry
+
+LARGEST_TEXT = 1 << 20
+MOST_LINES = 20_000
+DIFF_SECONDS = 2.0
+
+
+@frozen
+class Version:
+    saved: Saved
+    entry: Entry | None
+    """None: it does not have the file."""
+
+
+@frozen
+class Changes:
+    new: Saved
+    old: Saved | None
+    """None: there is no other version to compare with."""
+    differences: Sequence[str] = ()
+    diff: str = ""
+
+
+async def changes(
+    files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
+) -> Changes:
+    """Without `against`: since the one before `source`. Without both: the last change. Raises `NotFound`."""
+
+    async def version(saved: Saved) -> Version:
+        try:
+            with naming_damage(saved):
+                return Version(saved, await files.entry(saved, path))
+        except NotFound:
+            return Version(saved, None)
+
+    async def chosen(name: str | None) -> Saved:
+        """One that is named need not have the file."""
+        among = sources(files, host, name)
+        return among[0] if from_label(name) == name_of(among[0]) else (await find(files, among, path)).saved
+
+    new = await chosen(source)
+    if against:
+        versions = [await version(one) for one in (new, await chosen(against))]
+    else:
+        among = sources(files, host, source if from_label(source) == kind_of(new) else None)
+        among.sort(key=lambda one: one.taken_at, reverse=True)
+        if from_label(source) == name_of(new):
+            versions = _comparable([await version(one) for one in among[among.index(new) :]], new)[:2]
+        else:
+            versions = _comparable([await version(one) for one in among], new)
+    if all(one.entry is None or one.entry.is_directory for one in versions):
+        raise NotFound(f"/{escaped(path)} is not a file in {label_of(new)}")
+    if not (pairs := list(pairwise(versions))):
+        return Changes(new, None)
+    newer, older = next((pair for pair in pairs if pair[0].entry != pair[1].entry), pairs[0])
+    return await trio.to_thread.run_sync(compare, path, older, newer)
+
+
+def _comparable(versions: Sequence[Version], chosen: Saved) -> list[Version]:
+    """That an archive lacks a file tells nothing. Snapshots do not cover all folders either."""
+    is_covered = any(one.entry and kind_of(one.saved) == "snapshot" for one in versions)
+    return [
+        one
+        for one in versions
+        if one.entry or one.saved == chosen or (is_covered and kind_of(one.saved) == "snapshot")
+    ]
+
+
+def compare(path: str, old: Version, new: Version) -> Changes:
+    """Blocks."""
+    before, after = old.entry or Entry(), new.entry or Entry()
+    if old.entry and new.entry:
+        was, now = _attributes(before), _attributes(after)
+        found = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
+    elif "archive" in (kind_of(old.saved), kind_of(new.saved)):
+        lacking = [f"{label_of(one.saved)} does not have this file" for one in (old, new) if not one.entry]
+        return Changes(new.saved, old.saved, lacking)
+    else:
+        found = ["added" if new.entry else "removed"] if old.entry or new.entry else []
+    diff = ""
+    if before.digest != after.digest:
+        found.append(f"content: {wording.size(before.size)} → {wording.size(after.size)}")
+        try:
+            hunks = list(_hunks(_lines(old), _lines(new)))
+        except _NoDiff as exc:
+            found.append(f"the lines are not compared: {exc}")
+        else:
+            names = [f"{label_of(one.saved)}/{escaped(path)}" for one in (old, new)]
+            diff = "".join(f"{line}\n" for line in (f"--- {names[0]}", f"+++ {names[1]}", *hunks))
+    return Changes(new.saved, old.saved, found, diff)
+
+
+def owner_of(entry: Entry) -> str:
+    return one_line(f"{entry.user or entry.uid}:{entry.group or entry.gid}")
+
+
+def _attributes(entry: Entry) -> dict[str, str]:
+    return {
+        "type": "folder" if entry.is_directory else "link" if entry.link else "file",
+        "mode": f"{entry.mode:04o}",
+        "owner": owner_of(entry),
+        "owner ID": f"{entry.uid}:{entry.gid}",
+        "link": escaped(entry.link) or "none",
+        "ACL": one_line(entry.acl.replace("\n", ","), 2000) or "none",
+        "capabilities": entry.capabilities or "none",
+    }
+
+
+class _NoDiff(Exception):
+    """The message says why."""
+
+
+def _lines(version: Version) -> list[bytes]:
+    """With their ends."""
+    if version.entry is None:
+        return []
+    if version.entry.size > LARGEST_TEXT:
+        raise _NoDiff(f"the file is larger than {wording.size(LARGEST_TEXT)}")
+    with naming_damage(version.saved):
+        content = version.entry.content
+    if b"\0" in content:
+        raise _NoDiff("the file is binary")
+    *lines, rest = content.split(b"\n")
+    if len(lines) > MOST_LINES:
+        raise _NoDiff(f"the file has more than {MOST_LINES} lines")
+    return [line + b"\n" for line in lines] + ([rest] if rest else [])
+
+
+class _Matcher(SequenceMatcher[bytes]):
+    """Has a time limit, which `difflib.unified_diff` lacks: its time can grow with the cube of the lines."""
+
+    def __init__(self, old: Sequence[bytes], new: Sequence[bytes]) -> None:
+        super().__init__(None, old, new)
+        self._deadline = time.thread_time() + DIFF_SECONDS
+
+    def find_longest_match(
+        self, alo: int = 0, ahi: int | None = None, blo: int = 0, bhi: int | None = None
+    ) -> Match:
+        if time.thread_time() >= self._deadline:
+            raise _NoDiff("too many have changed")
+        return super().find_longest_match(alo, ahi, blo, bhi)
+
+
+def _hunks(old: Sequence[bytes], new: Sequence[bytes]) -> Iterator[str]:
+    def extent(start: int, end: int) -> str:
+        return f"{start + (end > start)},{end - start}"
+
+    for group in _Matcher(old, new).get_grouped_opcodes():
+        yield f"@@ -{extent(group[0][1], group[-1][2])} +{extent(group[0][3], group[-1][4])} @@"
+        for tag, old_start, old_end, new_start, new_end in group:
+            yield from _shown(" " if tag == "equal" else "-", old[old_start:old_end])
+            if tag != "equal":
+                yield from _shown("+", new[new_start:new_end])
+
+
+def _shown(sign: str, lines: Sequence[bytes]) -> Iterator[str]:
+    for line in lines:
+        text = line.removesuffix(b"\n").decode(errors="backslashreplace")
+        yield sign + "\t".join(one_line(part, 10 * LARGEST_TEXT) for part in text.split("\t"))
+        if not line.endswith(b"\n"):
+            yield "\\ No newline at end of file"

@@ -1,0 +1,76 @@
+"""Deletes the saved files that are no longer needed, and looks for damage in the others."""
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
+
+from attrs import field, frozen
+
+from provd.domain.background_jobs import Duty, Record
+from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.store import hosts, operations
+from provd.store.background_jobs.registry import Assignment
+from provd.store.database import Db, now
+
+CLEAN = Duty(
+    name="saved_files",
+    done="deleted the saved files that it no longer needs",
+    every=timedelta(hours=1),
+    retry=timedelta(minutes=1),
+    deadline=timedelta(hours=1),
+    overdue_after=timedelta(days=1),
+)
+VERIFY = Duty(
+    name="verification",
+    done="checked its saved settings for damage",
+    every=timedelta(days=1),
+    deadline=timedelta(hours=1),
+    overdue_after=timedelta(days=2),
+)
+LOOK_SECONDS = 1.0
+"""The pause after a change, so that many changes cost one query."""
+
+
+@frozen(eq=False)
+class Upkeep:
+    snapshots: SnapshotFiles
+    archives: Archives
+    clock_doubt: Callable[[], Awaitable[str]]
+    _seen: set[tuple[str, int]] = field(init=False, factory=set)
+
+    @property
+    def assignments(self) -> list[Assignment]:
+        return [
+            Assignment(CLEAN, self._clean, is_wanted=self._is_one_gone, pause=LOOK_SECONDS, at_start=True),
+            Assignment(VERIFY, self._verify, at_start=True),
+        ]
+
+    async def _clean(self, _: str) -> None:
+        store = self.snapshots.store
+        self._seen.clear()
+        self._seen.update(store.read(_owners))
+        await self.snapshots.sweep()
+        if self.archives.path.exists():
+            await self.archives.clean(store, await confirmed_time(self.clock_doubt))
+
+    async def _verify(self, _: str) -> None:
+        """Nothing else reads the snapshots of a dead member before they are needed."""
+        await self.snapshots.convert()
+        await self.snapshots.verify()
+
+    def _is_one_gone(self, _subject: str, _record: Record) -> bool:
+        """Whether a host was removed or an operation has ended since the last clean-up."""
+        present = self.snapshots.store.read(_owners)
+        self._seen.update(present)
+        return self._seen != present
+
+
+async def confirmed_time(clock_doubt: Callable[[], Awaitable[str]]) -> datetime | None:
+    """The time by which things may be deleted, if there is one. The clock can be set while provd asks."""
+    before = now()
+    return None if await clock_doubt() else min(before, now())
+
+
+def _owners(db: Db) -> set[tuple[str, int]]:
+    running = {("operation", one.id) for one in operations.active(db)}
+    return {("host", one.id) for one in hosts.everyone(db)} | running

@@ -1,0 +1,160 @@
+"""Reads the settings of a running system over SSH. It changes nothing there."""
+
+import re
+from collections.abc import Mapping
+from enum import StrEnum
+from importlib.resources import files
+
+import trio
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup import paths, tar, transfer
+from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.tar import parents
+from provd.host_os.config_backup.unpackaged_files import (
+    Kind,
+    empty_directories,
+    is_built_link,
+    read_stock,
+    stock,
+)
+from provd.host_os.restore import interfaces, mounts, network
+from provd.host_os.restore.apt import packages
+from provd.host_os.restore.apt.packages import Course
+from provd.host_os.restore.kernel import drivers
+from provd.host_os.scripts import Run
+from provd.proxmox.read.roles import FUNCTIONS
+
+READ_SECONDS = 300.0
+LARGEST_PERSONAL_FILE = 1 << 20
+"""The limit for a file in /root or /home."""
+REFERENCE_DEPTH = 5
+
+_SCRIPT = files(__package__).joinpath("describe.sh").read_text()
+_DESCRIBE = f"{FUNCTIONS}{drivers.FUNCTIONS}{network.FUNCTIONS}{{\n{_SCRIPT}}} 3>&2 2>/dev/null\n"
+
+_OTHERS_KEY = re.compile(r"etc/apt/trusted\.gpg\.d/(?!debian-archive-|proxmox-)")
+
+_FIND = """\
+IFS=
+for pattern; do
+    for file in $pattern; do
+        [ ! -f "$file" ] || find "./$file" -maxdepth 0 -printf '%s %p\\0'
+    done
+done >"$d/files"
+"""
+
+
+class Detail(StrEnum):
+    FILES = "files"
+    """Of a new system: the files that can come back."""
+    UNITS = "units"
+    """Also the state of its units."""
+    RESTORED = "restored"
+    """Also all else that runs, and the kernel of its next boot."""
+    RUNNING = "running"
+    """Of an old system: also the list of all else on its disks."""
+    SIZES = "sizes"
+    """For a forecast: that list, but not the content of the operator's additions."""
+
+
+_MEASURE_SECONDS = {Detail.SIZES: 15, Detail.RUNNING: 100}
+"""For the data outside the system's directories, and again for the checksums of packages."""
+
+
+async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
+    """Files over the limits are only listed, in provd/skipped. Raises `ProfileFailed`."""
+    entries = await transfer.read_facts(run, _DESCRIBE, detail)
+    system = Settings(dict(entries))
+    orphans = packages.choose(system, Restore.EVERYTHING, system.release).on(Course.NO_SOURCE)
+    entries |= await read_stock(run, system, [one.name for one in orphans], _MEASURE_SECONDS.get(detail, 0))
+    listed = {**system.sizes("files"), **_saved(Settings(dict(entries)))}
+    unchanged = {*system.lines("provd/packaged"), *paths.untouched(system)}
+    # A package can bring the key of its own source.
+    unchanged = {path for path in unchanged if not _OTHERS_KEY.match(path)}
+    kept = mounts.KeptDirectories.of(system)
+    sizes = {path: size for path, size in listed.items() if path not in unchanged}
+    searched: set[str] = set()
+    requested: set[str] = set()
+
+    async def fetch(*, additions: bool) -> None:
+        entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
+        topics = await trio.to_thread.run_sync(paths.topics, Settings(entries))
+        fitting = within_limits({path: sizes.get(path, 0) for path in topics}, topics)
+        entries["provd/skipped"] = listing({path: sizes.get(path, 0) for path in topics.keys() - fitting})
+        wanted = {
+            path
+            for path in fitting - requested
+            if additions or topics[path] is not Topic.ADDITIONS or paths.ALWAYS_READ.fullmatch(path)
+        }
+        requested.update(wanted)
+        entries.update(await transfer.fetch(run, wanted))
+        for path in wanted - entries.keys():
+            if topics[path] not in (Topic.ADDITIONS, Topic.INSTALLATION):
+                raise ProfileFailed(f"/{one_line(path)} could not be read")
+            sizes.pop(path, None)  # It has gone since it was listed.
+
+    for _ in range(REFERENCE_DEPTH):
+        await fetch(additions=False)
+        references = paths.references(Settings(entries))
+        patterns = {one for one in references if not kept.has(one) and one not in entries} - searched
+        if not patterns:
+            break
+        searched |= patterns
+        found = Settings(await transfer.read_facts(run, _FIND, *sorted(filter(str.isprintable, patterns))))
+        named = {interfaces.resolve("", path): size for path, size in found.sizes("files").items()}
+        sizes |= {
+            path: size
+            for path, size in named.items()
+            if path not in unchanged or references.get(path) is Topic.APT
+        }
+    if detail is not Detail.SIZES:
+        await fetch(additions=True)
+    if detail is Detail.RUNNING:
+        entries.update(await transfer.fetch(run, empty_directories(Settings(entries))))
+    entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
+    # A file that was named through a linked directory comes back in a real one.
+    directories = {parent for path in entries for parent in parents(path)}
+    return Settings(
+        {path: one for path, one in entries.items() if one.is_directory or path not in directories}
+    )
+
+
+def _saved(system: Settings) -> Mapping[str, int]:
+    """The sizes of the files that can come back."""
+    return {
+        path: one.size
+        for path, one in stock(system).items()
+        if paths.SAVED.fullmatch(path)
+        and (
+            one.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
+            or (one.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/"))
+        )
+        and not is_built_link(path, one)
+    }
+
+
+def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[str]:
+    """The files that fit into an archive: essential ones first, then /etc, then those nearest to the top."""
+
+    def rank(path: str) -> tuple[bool, bool, int, int, str]:
+        return (
+            topics[path] is Topic.ADDITIONS,
+            not path.startswith("etc/"),
+            path.count("/"),
+            sizes[path],
+            path,
+        )
+
+    chosen: set[str] = set()
+    room = tar.LARGEST_CONTENT
+    for path in sorted(sizes, key=rank):
+        is_personal = topics[path] is Topic.ADDITIONS and path.startswith(("root/", "home/"))
+        limit = LARGEST_PERSONAL_FILE if is_personal else tar.LARGEST_FILE
+        if sizes[path] <= min(limit, room) and len(chosen) < tar.MOST_FILES:
+            chosen.add(path)
+            room -= sizes[path]
+    return chosen

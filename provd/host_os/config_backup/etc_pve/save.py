@@ -1,0 +1,59 @@
+"""Reads /etc/pve, and keeps it apart from the node's own files inside a snapshot."""
+
+from collections.abc import Iterator
+from importlib.resources import files
+
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup import transfer
+from provd.host_os.config_backup.saved_system import Settings, listing
+from provd.host_os.config_backup.tar import Files
+from provd.host_os.restore.preview import shown
+from provd.host_os.scripts import Run
+
+PVE = "etc/pve/"
+
+_READ = files(__package__).joinpath("read.sh").read_text()
+_LIST = "cluster-files"
+"""The fact that names the files of the cluster's configuration."""
+
+
+async def read_cluster_files(run: Run) -> Files:
+    """By paths like `storage.cfg`. Raises `ProfileFailed`."""
+    found = await transfer.read_facts(run, _READ)
+    return {path.removeprefix("provd/"): one for path, one in found.items() if not one.is_directory}
+
+
+def with_cluster_files(system: Settings, cluster: Files) -> Settings:
+    """For storing both as one snapshot."""
+    added = {PVE + path: one for path, one in cluster.items()}
+    names = listing({path: one.size for path, one in added.items()})
+    return Settings({**added, **system.entries, f"provd/{_LIST}": names})
+
+
+def own_part(stored: Settings) -> Settings:
+    """All that a rebuild or a replacement in a living cluster gets to see."""
+    if not (names := stored.sizes(_LIST).keys() - stored.sizes("files").keys()):
+        return stored
+    entries = {path: one for path, one in stored.entries.items() if path not in names}
+    if damaged := stored.sizes("damaged"):
+        entries["provd/damaged"] = listing({path: damaged[path] for path in damaged.keys() - names})
+    return Settings(entries)
+
+
+def cluster_part(stored: Settings) -> Files | None:
+    """None: an earlier release or a rebuild took this snapshot, or one of these files is damaged."""
+    names = stored.sizes(_LIST).keys()
+    if not names or not names <= stored.entries.keys():
+        return None
+    return {path.removeprefix(PVE): stored.entries[path] for path in names}
+
+
+def cluster_changes(old: Files | None, new: Files) -> Iterator[str]:
+    if old is None:
+        yield "the cluster's configuration"
+    elif changed := [
+        one_line(f"/{PVE}{path}")
+        for path in sorted({*old, *new})
+        if path not in old or path not in new or old[path].digest != new[path].digest
+    ]:
+        yield f"changed in the cluster's configuration: {shown(changed)}"

@@ -1,0 +1,210 @@
+"""Sorts the files of a system by what they are for."""
+
+import re
+from collections.abc import Iterator, Mapping
+from enum import StrEnum
+from hashlib import md5
+
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, encode
+from provd.host_os.restore import interfaces
+
+SSHD_CONFIG = re.compile(r"etc/ssh/sshd_config(\.d/.*\.conf)?")
+
+
+class Topic(StrEnum):
+    """The value is shown to people."""
+
+    INSTALLATION = "files of the old installation"
+    MERGED = "files of which only some lines come back"
+    INTERFACES = "network files"
+    CARDS = "link files"
+    NETWORK = "network services and scripts"
+    NAMES = "name resolution"
+    TIME = "time servers"
+    NODE = "firewall, certificate and options of the node"
+    SNIPPETS = "snippets"
+    KEYS = "keys of disks and shares"
+    STORAGE = "storage settings"
+    GUESTS = "settings for guests"
+    KERNEL = "kernel modules and settings"
+    SOURCES = "package sources"
+    APT = "keys, pins and settings of apt"
+    ADDITIONS = "added or changed files"
+
+
+LVM = "etc/lvm/lvm.conf"
+
+_UNITS = r"etc/systemd/system/([^/]+/)?"
+
+# The first match counts.
+_PATTERNS: Mapping[Topic, str] = {
+    Topic.INSTALLATION: rf"""
+        etc/(hostname|mailname|machine-id|hostid|localtime|timezone|adjtime|mtab|issue|subscription|shells)
+        | etc/(ld\.so\.cache|aliases\.db|ca-certificates\.conf|mailcap|blkid\.tab|\.updated|.*\.lock)
+        | etc/(passwd|group|g?shadow|sub[ug]id)- | .*\.(dpkg|ucf|provd)-\w+
+        | etc/(corosync|ceph|alternatives|rc.\.d|fonts|console-setup|perl|python3|apparmor\.d/cache)/.*
+        | etc/lvm/((archive|backup|cache|devices)/.*|lvm\.conf\.bak~?)
+        | etc/zfs/(zpool\.cache|zfs-list\.cache/.*|exports\.d/.*)
+        | etc/ssl/certs/(ca-certificates\.crt|\w{{8}}\.\d) | etc/ssl/\w+/ssl-cert-snakeoil\..*
+        | etc/ssh/(ssh_host_.*|ssh_known_hosts|sshd_config\.d/provd-port\.conf)
+        | etc/postfix/(.*\.proto|dynamicmaps\.cf|makedefs\.out)
+        | etc/kernel/(proxmox-boot-.*|pve-efiboot-.*|next-boot-pin) | etc/initramfs-tools/conf\.d/resume
+        | etc/network/(run|interfaces\.new) | etc/cron\.d/(vzdump|pveupdate) | etc/iproute2/.*/ifupdown2_.*
+        | etc/apt/(auth\.conf\.d/(pve|ceph)\.conf|apt\.conf\.d/(76pve.*|01autoremove-kernels))
+        | {_UNITS}(ceph|corosync-qdevice|proxmox-first-boot|provd-)[^/]*
+        | etc/systemd/system/[^/]+\.wants/provd\.service
+        | etc/pve/nodes/[^/]+/(pve-ssl\..*|ssh_known_hosts|lrm_status.*|.*/.*) | etc/pve/(?!nodes/).*
+        | root/(\.ssh/(authorized_keys|id_rsa|id_rsa\.pub)|\.rnd|\.forward|\.lesshst|\.wget-hsts)
+        | usr/local/man
+    """,
+    Topic.MERGED: rf"""
+        etc/(fstab|crypttab|passwd|group|g?shadow|kernel/cmdline|default/grub(\.d/.*)?)
+        | {_UNITS}[^/]+\.(auto)?mount
+    """,
+    Topic.CARDS: r"(etc|usr/local/lib)/systemd/network/[^/]+\.link",
+    Topic.NETWORK: rf"""
+        etc/(network|frr|wireguard|iproute2|wpa_supplicant|dhcp)/.*
+        | etc/default/(openvswitch-switch|pveproxy)
+        | {_UNITS}(frr|wg-quick@.*)\.service(\.d/.*)?
+    """,
+    Topic.NAMES: r"etc/(hosts|resolv\.conf)",
+    Topic.TIME: r"etc/chrony/.*",
+    Topic.NODE: r"etc/pve/nodes/.*",
+    Topic.SNIPPETS: r"var/lib/vz/snippets/.*",
+    Topic.KEYS: r"etc/cryptsetup-keys\.d/.*",
+    Topic.STORAGE: rf"""
+        etc/(iscsi|multipath|nvme|mdadm)/.* | etc/(multipath\.conf|zfs/vdev_id\.conf|auto\..*)
+        | {_UNITS}zfs-(import@|load-?key).*
+    """,
+    Topic.GUESTS: r"etc/(sub[ug]id|vzdump\.conf) | usr/share/kvm/.*",
+    Topic.KERNEL: r"""
+        etc/(modules|sysctl\.conf|sysfs\.conf|initramfs-tools/modules)
+        | etc/(modprobe|modules-load|sysctl|sysfs|udev/rules)\.d/.*
+    """,
+    Topic.SOURCES: r"etc/apt/sources\.list(\.d/.*)?",
+    Topic.APT: r"""
+        etc/apt/(keyrings/.*|trusted\.gpg.*|auth\.conf.*|preferences.*|apt\.conf\.d/.*proxy.*)
+        | usr/share/keyrings/.* | var/lib/dkms/mok\.\w+
+    """,
+}
+_COMPILED = {topic: re.compile(pattern, re.VERBOSE | re.DOTALL) for topic, pattern in _PATTERNS.items()}
+
+STOCK = re.compile(
+    r"""etc/(profile|motd|inputrc|environment|networks|nsswitch\.conf|hosts\.(allow|deny)|security/opasswd
+    |pam\.d/common-.*|apparmor\.d/.*|dpkg/.*) | root/\.(bashrc|profile)""",
+    re.VERBOSE,
+)
+"""Every system has these, but no package records their original content."""
+
+SAVED = re.compile(
+    r"""(?!etc/(corosync|alternatives|rc.\.d|lvm/archive)/|(.*/)?(\.cache|__pycache__)/
+        |usr/src/linux-|.*/hwdb\.bin$)
+    (etc|root|home|var/(spool/cron|lib/vz/snippets)
+    |usr/(local|s?bin|src|libexec|lib/(systemd|udev|firmware)|share/(keyrings|kvm|perl5)))/.*
+    | var/lib/dkms/mok\.\w+""",
+    re.VERBOSE | re.DOTALL,
+)
+"""The places from which files can come back. The key in /etc/corosync gives access to all nodes."""
+
+ALWAYS_READ = re.compile(
+    r"etc/apt/.*|etc/resolv\..*|etc/lvm/lvm\.conf|(etc|usr(/local)?/lib)/systemd/system/.*"
+)
+"""Additions whose content decides what comes back."""
+
+_CHOOSES_VERSIONS = re.compile(r"Default-Release|::Proxy", re.IGNORECASE)
+_LVM_FILTER = re.compile(
+    r"devices \{\n\s*# added by pve-manager .*\n"
+    r"(\s*(# )?global_filter=\[(\"r\|/dev/(zd|rbd|nbd)\.\*\|\",?)+\]\n)+\s*\}\n"
+)
+"""pve-manager adds this to /etc/lvm/lvm.conf on every node."""
+
+_NOT_OWN = re.compile(
+    r"(provd|proc|sys|dev|run|tmp|s?bin|lib\w*|usr(?!/local/)|var/(log|run)|etc/pve)(/|$)|$"
+)
+_PATH = re.compile(r"(?<![\w/.:$}-])/(\w[\w./@+-]*\w)")
+
+
+def topic_of(path: str) -> Topic:
+    return next((topic for topic, pattern in _COMPILED.items() if pattern.fullmatch(path)), Topic.ADDITIONS)
+
+
+def references(system: Settings) -> Mapping[str, Topic]:
+    """Shell patterns for the files that essential settings name, wherever they are."""
+    found = {path.lstrip("/"): topic for path, topic in _references(system)}
+    for path, entry in system.files.items():
+        topic = found.get(path) or topic_of(path)
+        if entry.link and topic not in (Topic.INSTALLATION, Topic.MERGED, Topic.ADDITIONS):
+            found.setdefault(interfaces.resolve(path, entry.link), topic)
+    keys = {
+        key for path in system.files if topic_of(path) is Topic.SOURCES for key in signing_keys(system, path)
+    }
+    return {path: topic for path, topic in found.items() if path in keys or not _NOT_OWN.match(path)}
+
+
+def _references(system: Settings) -> Iterator[tuple[str, Topic]]:
+    for path in interfaces.files(system):
+        yield from ((one, Topic.NETWORK) for one in _PATH.findall("\n".join(system.lines(path))))
+    yield from ((pattern, Topic.NETWORK) for pattern in interfaces.sourced_patterns(system))
+    for path in system.files:
+        if path.startswith(("etc/udev/rules.d/", "etc/modprobe.d/", "etc/vzdump.conf")):
+            yield from ((one, topic_of(path)) for one in _PATH.findall("\n".join(system.lines(path))))
+        elif path in ("etc/fstab", "etc/crypttab") or path.endswith(".mount"):
+            option = r"(?i)\b(?:cred|credentials|secretfile|identityfile|keyscript|header)=(/[^,\s]+)"
+            yield from ((one, Topic.KEYS) for one in re.findall(option, system.read(path)))
+        elif path.startswith("etc/apt/apt.conf"):
+            program = re.findall(r'(?i)Proxy-?Auto-?Detect\s+"(/[^"]+)"', "\n".join(system.lines(path)))
+            yield from ((one, Topic.APT) for one in program)
+        elif topic_of(path) is Topic.SOURCES:
+            yield from ((one, Topic.APT) for one in signing_keys(system, path))
+    yield from ((key, Topic.KEYS) for _, _, key in system.rows("etc/crypttab", 3) if key.startswith("/"))
+    yield from ((key, Topic.KEYS) for key in re.findall(r"file://(/.*)", system.read("provd/zfs-keys")))
+    for directory in system.lines("provd/directories"):
+        yield f"{directory.rstrip('/')}/snippets/*", Topic.SNIPPETS
+
+
+def signing_keys(system: Settings, path: str) -> list[str]:
+    """The files that the sources in a file name."""
+    named = re.findall(r"(?i)signed-by(?:=([^\s\]]+)|: *(.+))", "\n".join(system.lines(path)))
+    return [key[1:] for one in named for key in re.split(r"[,\s]+", "".join(one)) if key.startswith("/")]
+
+
+def untouched(system: Settings) -> set[str]:
+    """The files that are as the installer left them, although no package records their content."""
+    return set(filter(STOCK.fullmatch, system.lines("provd/older")))
+
+
+def topics(system: Settings) -> Mapping[str, Topic]:
+    """The topic of each file, also of those whose content was not read."""
+    found = {path: topic_of(path) for path in (*system.sizes("files"), *system.files)}
+    for pattern, topic in references(system).items():
+        for path in interfaces.matching(found, pattern):
+            # The keys of CephFS are among the files that a join writes.
+            if found[path] is Topic.ADDITIONS or (topic is Topic.KEYS and path.startswith("etc/ceph/")):
+                found[path] = topic
+    for path, entry in system.files.items():
+        if path.startswith("etc/apt/apt.conf") and found[path] is Topic.ADDITIONS:
+            found[path] = Topic.APT if _CHOOSES_VERSIONS.search(entry.text) else Topic.ADDITIONS
+    plain = encode(_LVM_FILTER.sub("", system.read(LVM)))
+    if md5(plain, usedforsecurity=False).hexdigest() == system.defaults.get(LVM) and LVM in found:
+        found[LVM] = Topic.INSTALLATION
+    return found | dict.fromkeys(interfaces.files(system), Topic.INTERFACES)
+
+
+def is_package_link(path: str, entry: Entry) -> bool:
+    """Packages create most of these, for example to enable their units."""
+    return bool(entry.link and re.match(r"lib/|usr/(lib|share)/", interfaces.resolve(path, entry.link)))
+
+
+def needed_by_unit(system: Settings, path: str) -> list[str]:
+    """The files that a unit of systemd runs or reads, or that its link names. Empty for other files."""
+    if "/systemd/system/" not in path or path not in system.files:
+        return []
+    if link := system.files[path].link:
+        named = [interfaces.resolve(path, link)]
+    elif path.endswith((".timer", ".path", ".socket")):
+        named = [f"{path.rpartition('.')[0]}.service"]
+    else:
+        lines = (one for one in system.lines(path) if re.match(r"(Exec\w+|EnvironmentFile) *= *[^-\s]", one))
+        named = [one for line in lines for one in _PATH.findall(line)]
+    return [re.sub(r"^(s?bin|lib)/", r"usr/\1/", one) for one in named]

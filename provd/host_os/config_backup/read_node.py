@@ -1,0 +1,98 @@
+"""Reads the system that a rebuild erases, from the running member or from its snapshot."""
+
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event
+from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.provisioning.disk_options import DEFAULT_LVM
+from provd.domain.provisioning.profile import Repositories
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.config_backup.etc_pve.save import own_part
+from provd.host_os.config_backup.from_api import read_report
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.profile.current_settings import Present, read_present
+from provd.host_os.restore import network
+from provd.host_os.restore.plan import Plan
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.context import OperationContext
+from provd.store.cluster import created_cluster
+from provd.store.database import Store
+
+
+@frozen
+class OldSystem:
+    """The system that a rebuild erases."""
+
+    admin: ClusterAdmin
+    connection: ClusterConnection
+    store: Store
+    profiles: HostProfiles
+    snapshots: SnapshotFiles
+    archives: Archives
+
+    async def present(self, host: Host) -> Present:
+        """The settings of a running member. Raises `OutsideFailed`."""
+        await self.admin.cluster(None)  # finds the member's address
+        async with self.admin.open_node(host.hostname) as session:
+            return await read_present(session.run, host.options)
+
+    async def settings(self, context: OperationContext, snapshot: Snapshot | None) -> Settings | None:
+        """The files of a snapshot. None: it has none. Raises `Incomplete` if they cannot be read."""
+        if snapshot is None or not snapshot.has_archive:
+            return None
+        try:
+            return await self.open(snapshot)
+        except StoreUnavailable:
+            raise
+        except StoreError as exc:
+            problem = "damaged" if isinstance(exc, ContentDamaged) else "encrypted with another database key"
+            message = f"the saved settings of the old system are {problem}"
+            raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
+
+    async def open(self, snapshot: Snapshot) -> Settings:
+        """Raises `StoreError` and `ProfileFailed`."""
+        old = own_part(await self.snapshots.open(snapshot))
+        return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)
+
+    async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:
+        """The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`."""
+        if self.admin.key is None:
+            return await read_report(await self.connection.member(password), node)
+        async with self.admin.open_node(node) as session:
+            return await read_settings(session.run, detail)
+
+    def plan(self, host: Host, old: Settings, restore: Restore, archive_room: int | None = None) -> Plan:
+        """What the options of the host or its server type name does not come from the old system.
+
+        `archive_room` None: what provd can archive of a running member now.
+        """
+        if archive_room is None:
+            archive_room = self.archives.room() if self.admin.key is not None else 0
+        address, server_type = host.options.address, self.profiles.server_types.of(host)
+        configured, root_size = set(), None
+        own = network.static_address(old)
+        servers = {*network.name_servers(old), *([str(own.dns)] if own and network.name_servers(old) else ())}
+        if address is not None and str(address.dns) not in servers:
+            configured.add("etc/resolv.conf")
+        if server_type is not None and server_type.zfs.arc_max is not None:
+            configured.add("etc/modprobe.d/zfs.conf")
+        if host.layout is not None and (server_type is None or server_type.lvm == DEFAULT_LVM):
+            root_size = host.layout.lvm.maxroot
+        plan = Plan(old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room)
+        if plan.is_clean and self.needs_free_repository(host):
+            return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
+        return plan
+
+    def needs_free_repository(self, host: Host) -> bool:
+        """For a member that restores nothing: its cluster has no subscription, and its profile is silent."""
+        cluster, profile = self.store.read_cached(created_cluster.get), self.profiles.of(host)
+        is_named = profile.repositories or profile.subscription_key
+        return cluster is not None and cluster.no_subscription and not is_named

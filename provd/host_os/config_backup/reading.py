@@ -1,0 +1,129 @@
+"""Lists and downloads what provd has kept of a host. It has secrets, and its names are untrusted."""
+
+import re
+from collections.abc import Iterator
+from fnmatch import translate
+from itertools import chain, islice
+from typing import Generic, TypeVar
+
+import trio
+from attrs import frozen
+
+from provd.domain.cluster.config_backup import Archive, Snapshot
+from provd.domain.errors import ContentDamaged, NotFound
+from provd.domain.hosts import Host
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.config_backup.tar import Entry, as_tar, gathered, gzipped, is_below
+from provd.store.host_os import config_backup as snapshots
+
+T = TypeVar("T")
+
+Saved = Archive | Snapshot
+
+BATCH = 1000
+
+
+@frozen
+class Threaded(Generic[T]):
+    """For `async for`: takes each item in a worker thread. It needs no closing."""
+
+    _items: Iterator[T]
+
+    def __aiter__(self) -> "Threaded[T]":
+        return self
+
+    async def __anext__(self) -> T:
+        item = await trio.to_thread.run_sync(next, self._items, None)
+        if item is None:
+            raise StopAsyncIteration
+        return item
+
+
+@frozen(eq=False)
+class SavedFiles:
+    """Paths have no slash at either end. The folder `""` is everything.
+
+    A snapshot has the output of programs in the folder `provd`. A folder does not always have an entry.
+    All methods and streams raise `StoreError`: `ContentDamaged` and `OtherSealingKey` say why. Snapshots of
+    earlier releases can also raise `ProfileFailed`.
+    """
+
+    _snapshots: SnapshotFiles
+    _archives: Archives
+
+    def snapshots(self, host: Host) -> list[Snapshot]:
+        """Newest first."""
+        return self._snapshots.store.read(lambda db: snapshots.history(db, host.id))
+
+    def archives(self, host: Host) -> list[Archive]:
+        """Newest first. They have their own IDs."""
+        return self._archives.of(host)
+
+    def entries(
+        self, saved: Saved, folder: str = "", seen: set[bytes] | None = None
+    ) -> Threaded[list[tuple[str, Entry]]]:
+        """The folder and all below it, in batches and without content. An archive can have a million.
+
+        See `trees.read` for `seen`.
+        """
+        return Threaded(_batches(self._below(saved, folder, seen)))
+
+    def named(self, saved: Saved, name: str, seen: set[bytes]) -> Threaded[str]:
+        """The paths that end with this name, which can be a pattern."""
+        fits = re.compile(translate(name)).match
+        paths = (path for path, _ in self._below(saved, "", seen))
+        return Threaded(path for path in paths if (own := path.rpartition("/")[2]) == name or fits(own))
+
+    async def entry(self, saved: Saved, path: str) -> Entry:
+        """Raises `NotFound`."""
+        found = (entry for name, entry in self._below(saved, path) if name == path)
+        return await _first(found, path)
+
+    def content(self, entry: Entry) -> Threaded[bytes]:
+        """Of a file."""
+        return Threaded(entry.pieces())
+
+    async def tar(self, saved: Saved, folder: str = "", *, gzip: bool = False) -> Threaded[bytes]:
+        """The folder, with full paths. Raises `NotFound` if it has nothing."""
+        entries = self._below(saved, folder)
+        plain = as_tar(chain([await _first(entries, folder)], entries))
+        return Threaded(gathered(gzipped(plain) if gzip else plain))
+
+    async def verify(self, saved: Saved, folder: str = "") -> None:
+        """Call it before a download, so that damage is an error and does not break that off."""
+
+        def read() -> None:
+            for path, entry in self._below(saved, folder):
+                try:
+                    for _ in entry.pieces():
+                        trio.from_thread.check_cancelled()
+                except ContentDamaged as exc:
+                    raise ContentDamaged(f"{exc}, in /{one_line(path)}") from exc
+
+        await trio.to_thread.run_sync(read)
+
+    def _below(
+        self, saved: Saved, folder: str, seen: set[bytes] | None = None
+    ) -> Iterator[tuple[str, Entry]]:
+        found = (
+            self._archives.entries(saved, seen)
+            if isinstance(saved, Archive)
+            else self._snapshots.entries(saved, seen)
+        )
+        for path, entry in found:
+            trio.from_thread.check_cancelled()
+            if not folder or is_below(path, folder):
+                yield path, entry
+
+
+async def _first(items: Iterator[T], path: str) -> T:
+    async for item in Threaded(items):
+        return item
+    raise NotFound(f"/{one_line(path)} is not among the saved files")
+
+
+def _batches(items: Iterator[T]) -> Iterator[list[T]]:
+    while batch := list(islice(items, BATCH)):
+        yield batch

@@ -1,0 +1,72 @@
+"""What provd has read from a system: its files, and in the directory `provd` the output of some programs."""
+
+import re
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+
+from attrs import field, frozen
+
+from provd.domain.cluster.config_backup import CephServices
+from provd.host_os.config_backup.tar import Entry, Files
+
+_NUMBER = re.compile(r"[0-9]{1,20}")
+
+
+@frozen(slots=False)
+class Settings:
+    """All names and contents are untrusted."""
+
+    entries: Files = field(repr=False)
+
+    def read(self, path: str) -> str:
+        """The text of a file, like etc/fstab. Empty: it is not there."""
+        return self.entries[path].text if path in self.entries else ""
+
+    def lines(self, path: str) -> Sequence[str]:
+        """Without comments and empty lines."""
+        return [line for line in map(str.strip, self.read(path).splitlines()) if line[:1] not in ("", "#")]
+
+    def rows(self, path: str, columns: int) -> Sequence[Sequence[str]]:
+        """The first words of each line. Missing ones are empty."""
+        return [(line.split() + [""] * columns)[:columns] for line in self.lines(path)]
+
+    def names(self, fact: str) -> frozenset[str]:
+        return frozenset(name for (name,) in self.rows(f"provd/{fact}", 1))
+
+    def sizes(self, fact: str) -> Mapping[str, int]:
+        """Reads a list of sizes and paths, which have a null byte at their end."""
+        rows = (row.lstrip(" ").partition(" ") for row in self.read(f"provd/{fact}").split("\0"))
+        return {path: int(size) for size, _, path in rows if _NUMBER.fullmatch(size)}
+
+    @cached_property
+    def files(self) -> Files:
+        return {
+            path: entry
+            for path, entry in self.entries.items()
+            if not entry.is_directory and not path.startswith("provd/")
+        }
+
+    @cached_property
+    def defaults(self) -> Mapping[str, str]:
+        """The checksums of configuration files as their packages ship them."""
+        return {path: checksum for checksum, path in self.rows("provd/defaults", 2)}
+
+    @property
+    def release(self) -> str:
+        """The code name of its Debian release."""
+        return self.read("provd/release").strip()
+
+    @property
+    def source(self) -> str:
+        """`ssh` or `api`. Empty: an older provd saved it, and only the mounts can be restored."""
+        return self.read("provd/source").strip()
+
+    @property
+    def ceph(self) -> CephServices:
+        release, *daemons = self.read("provd/ceph").split() or [""]
+        return CephServices(release=release, daemons=tuple(daemons))
+
+
+def listing(sizes: Mapping[str, int]) -> Entry:
+    """What `Settings.sizes` reads."""
+    return Entry.of("".join(f"{size} {path}\0" for path, size in sizes.items()))

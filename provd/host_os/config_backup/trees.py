@@ -1,0 +1,88 @@
+"""Stores entries as a tree of chunks, and reads them again. All functions block.
+
+The list of a tree has one line of JSON for each entry, with the IDs of the chunks of its content.
+"""
+
+import json
+import re
+import zlib
+from collections.abc import Iterable, Iterator
+from functools import partial
+from hashlib import sha256
+
+from provd.host_os.config_backup.spool import CHUNK, Body
+from provd.host_os.config_backup.tar import Entry
+from provd.store.host_os.content import Reader, Writer
+
+SHORTEST_LIST_CHUNK = 1 << 12
+LINES_PER_CHUNK = 64
+"""On average, after the shortest size."""
+
+_STORED = "mode link is_directory user group uid gid acl default_acl capabilities modified"
+"""The fields of `Entry` in a line. Those with their default are left out."""
+_DEFAULTS = {name: getattr(Entry(), name) for name in _STORED.split()}
+_LINE = re.compile(rb"[^\n\0]{1,4096}[\n\0]?|[\n\0]+")
+
+
+def write(writer: Writer, entries: Iterable[tuple[str, Entry, Iterable[bytes]]]) -> int:
+    """Each entry comes with its path and its content. Returns the ID of the tree."""
+    lines = (_line(writer, *one) for one in entries)
+    return writer.finish([writer.put(chunk) for chunk in _cut(lines)])
+
+
+def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+    """In the order of writing. An entry reads its content only on demand.
+
+    `seen` collects the chunks of the list, and those in it are left out. Versions share most of their list,
+    so a search through all of them costs little more than through one.
+    Both raise `ContentDamaged`, `OtherSealingKey` and `StoreUnavailable`.
+    """
+    for chunk_id in reader.root(tree):
+        if seen is not None and chunk_id in seen:
+            continue
+        for line in reader.chunk(chunk_id).splitlines():
+            path, fields, size, digest, ids = json.loads(line)
+            yield path, Entry(Body(size, digest, partial(_pieces, reader, ids)), **fields)
+        if seen is not None:
+            seen.add(chunk_id)
+
+
+def list_pieces(content: Iterable[bytes]) -> Iterator[bytes]:
+    """Cuts a list so that a new or removed line changes only the piece around it."""
+    return _cut(line[0] for piece in _at_line_ends(content) for line in _LINE.finditer(piece))
+
+
+def _at_line_ends(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    rest = b""
+    for piece in pieces:
+        end = max(piece.rfind(b"\n"), piece.rfind(b"\0")) + 1 or len(piece)
+        yield rest + piece[:end]
+        rest = piece[end:]
+    yield rest
+
+
+def _cut(lines: Iterable[bytes]) -> Iterator[bytes]:
+    """The content of a line decides whether a chunk ends after it, not its position."""
+    chunk = bytearray()
+    for line in lines:
+        chunk += line
+        is_end = len(chunk) >= SHORTEST_LIST_CHUNK and zlib.crc32(line) % LINES_PER_CHUNK == 0
+        if is_end or len(chunk) >= CHUNK // 2:
+            yield bytes(chunk)
+            chunk.clear()
+    if chunk:
+        yield bytes(chunk)
+
+
+def _line(writer: Writer, path: str, entry: Entry, content: Iterable[bytes]) -> bytes:
+    size, digest, ids = 0, sha256(), []
+    for piece in content:
+        size += len(piece)
+        digest.update(piece)
+        ids.append(writer.put(piece).hex())
+    fields = {name: value for name, usual in _DEFAULTS.items() if (value := getattr(entry, name)) != usual}
+    return json.dumps([path, fields, size, digest.hexdigest(), ids], separators=(",", ":")).encode() + b"\n"
+
+
+def _pieces(reader: Reader, ids: Iterable[str]) -> Iterator[bytes]:
+    return (reader.chunk(bytes.fromhex(one)) for one in ids)

@@ -1,0 +1,133 @@
+"""Reads the list of files on the system disks that no package brings back."""
+
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from enum import StrEnum
+from importlib.resources import files
+
+from attrs import frozen
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup import covered, paths, transfer
+from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Files, is_below, parents
+from provd.host_os.restore import mounts
+from provd.host_os.scripts import Run
+
+LARGE = 64 << 20
+"""Such a file is in no sum, so that it does not keep its whole directory out of the archive."""
+
+_SCRIPT = f"large={LARGE}\n" + files(__package__).joinpath("unpackaged_files.sh").read_text()
+_COVERED = f"large={LARGE}\n" + files(__package__).joinpath("covered.sh").read_text()
+_RECORD = re.compile(r"([fldstopmx]) ([0-9]{1,20}) ([0-9]{1,10}) (\S+) (.+)", re.DOTALL)
+_NO_DISK = ("proc", "sys", "dev", "run", "etc/pve")
+COPIES = "var/lib/provd-copies"
+"""provd's copies of itself. They are no part of a system, and a new one gets them again."""
+
+_ALTERNATIVE = "*"
+"""In place of a package: the link belongs to update-alternatives."""
+
+
+class Kind(StrEnum):
+    FILE = "f"
+    LINK = "l"
+    EMPTY_DIRECTORY = "d"
+    SPECIAL = "s"
+    """A socket, pipe or device."""
+    TREE = "t"
+    """A directory with too many files to list. Its path ends with a slash."""
+    ORPHANED = "o"
+    """No source offers its package."""
+    PACKAGED = "p"
+    """Only in /etc and among the keys of apt."""
+    MODIFIED = "m"
+    DELETED = "x"
+
+
+@frozen
+class Found:
+    kind: Kind
+    size: int = 0
+    links: int = 1
+    package: str = ""
+    """The package that has the file, or the target of the link."""
+
+
+async def read_stock(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
+    """`seconds` is the time for the data outside the system's directories. Raises `ProfileFailed`."""
+    directories = mounts.KeptDirectories.of(system)
+    kept = directories.is_kept
+    skipped = {
+        *_NO_DISK,
+        *(path for path, is_kept in kept.items() if is_kept or mounts.GUEST_VOLUME.search(path)),
+    }
+    patterns = [*_NO_DISK, COPIES, *find_patterns(path for path in skipped if _is_on_disk(path))]
+    # The sum of a large directory must hide neither what guests use nor another file system.
+    depths = dict.fromkeys({*mounts.guest_directories(system), *(kept.keys() - skipped)}, 0) | dict.fromkeys(
+        mounts.storage_directories(system), 2
+    )
+    apart = "\n".join(f"{path.count('/') + 1 + more} {path}/" for path, more in sorted(depths.items()))
+    found = await transfer.read_facts(run, _SCRIPT, str(seconds), " ".join(sorted(orphans)), apart, *patterns)
+    for error in Settings(found).lines("provd/errors"):
+        # A file server that is down fails at its mount point.
+        if not error.endswith("No such file or directory") and not any(
+            f"./{one}'" in error for one in skipped
+        ):
+            raise ProfileFailed(f"not all files could be listed: {one_line(error)}")
+    covering = [one for one in mount_points(system) if not directories.has(one.rpartition("/")[0])]
+    if seconds and covering:
+        found |= await transfer.read_facts(run, _COVERED, str(seconds), *covering)
+    return {path: entry for path, entry in found.items() if path != "provd/errors"}
+
+
+def mount_points(system: Settings) -> Sequence[str]:
+    """Without the root directory, and without those of the kernel and the cluster."""
+    found = (target.lstrip("/") for target in mounts.mounted(system))
+    return sorted(one for one in found if one and one.isprintable() and _is_on_disk(one))
+
+
+def apart_from_trees(system: Settings) -> Sequence[str]:
+    """The mount points and large files in summed directories. The sums leave them out."""
+    found = stock(system)
+    large = (path for path, one in found.items() if one.kind is not Kind.TREE and one.size >= LARGE)
+    hidden = [path for path in covered.sizes(system) if not path.endswith("/")]
+    return hidden + [
+        path
+        for path in (*mount_points(system), *large)
+        if any(f"{parent}/" in found for parent in parents(path))
+    ]
+
+
+def find_patterns(directories: Iterable[str]) -> Sequence[str]:
+    """For `find -path`."""
+    return [re.sub(r"[][*?\\]", r"\\\g<0>", path) for path in sorted(directories) if path.isprintable()]
+
+
+def _is_on_disk(path: str) -> bool:
+    return not any(is_below(path, top) for top in _NO_DISK)
+
+
+def stock(system: Settings) -> Mapping[str, Found]:
+    """By path. Empty: it was saved by a release that had no such list."""
+    found: dict[str, Found] = {}
+    for record in system.read("provd/stock").split("\0"):
+        if row := _RECORD.fullmatch(record):  # A later record of a path says more than an earlier one.
+            found[row[5]] = Found(Kind(row[1]), int(row[2]), int(row[3]), row[4].removeprefix("-"))
+    return found
+
+
+def is_built_link(path: str, found: Found) -> bool:
+    """Whether update-alternatives or update-ca-certificates has made it."""
+    return found.package == _ALTERNATIVE or (found.kind is Kind.LINK and path.startswith("etc/ssl/certs/"))
+
+
+def empty_directories(system: Settings) -> Sequence[str]:
+    """Those that can come back."""
+    empty = (path for path, one in stock(system).items() if one.kind is Kind.EMPTY_DIRECTORY)
+    return [
+        path
+        for path in empty
+        if paths.SAVED.fullmatch(f"{path}/") and paths.topic_of(f"{path}/") is not Topic.INSTALLATION
+    ]

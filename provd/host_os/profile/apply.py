@@ -1,0 +1,101 @@
+"""Applies profiles over SSH, as root."""
+
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+
+import trio
+from attrs import frozen
+
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, Level
+from provd.domain.errors import Incomplete, ProfileFailed
+from provd.domain.hosts import Host, IPAddress
+from provd.domain.operations import Outcome
+from provd.domain.provisioning.network import link_addresses
+from provd.domain.provisioning.products import Product
+from provd.domain.provisioning.profile import NO_PROFILE, Profile
+from provd.domain.text.wording import duration
+from provd.host_os.network import read_management
+from provd.host_os.profile.steps import Step
+from provd.host_os.scripts import Run
+from provd.proxmox.context import OperationContext
+from provd.proxmox.ssh.host import HostSsh
+from provd.store.host_changes import Change
+from provd.store.host_os import profile_steps
+
+
+@frozen
+class HostProfiles:
+    server_types: ServerTypes
+
+    @property
+    def scripts(self) -> Path:
+        """The directory with the operator's own scripts. A profile cannot name any other file."""
+        return self.server_types.path.with_name("scripts")
+
+    def of(self, host: Host) -> Profile:
+        """As it is now. Without its server type, a host has only its own settings.
+
+        Other products than Proxmox VE have no profile: they have other repositories and no bridge.
+        """
+        if self.server_types.product_of(host) is not Product.PVE:
+            return NO_PROFILE
+        server_type = self.server_types.of(host)
+        base = server_type.profile if server_type is not None else NO_PROFILE
+        return host.options.profile.over(base) if host.options.profile is not None else base
+
+    async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:
+        """The host's addresses for the second and further corosync links. The caller sets the deadline."""
+        interfaces = self.of(context.host).network or ()
+        if context.host.options.links is not None:
+            return context.host.options.links
+        if not any(interface.corosync_link for interface in interfaces):
+            return ()
+        return link_addresses(interfaces, await read_management(partial(ssh.run_command, context)))
+
+
+async def take_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
+    """Take those that are left. Raises `Incomplete` if any has failed."""
+    if not steps:
+        return "its profile has none"
+    titles, state = [step.title for step in steps], context.host.state
+
+    def plan(change: Change) -> None:
+        profile_steps.plan(change.db, context.operation.id, [(title, state) for title in titles])
+        change.note(context.activity(Event.PROFILE_STARTED, f"setting up: {', '.join(titles)}"))
+
+    await context.fleet.change(plan)
+    taken = {one.title for one in context.profile_steps if one.outcome is not None}
+    for step in steps:
+        if step.title not in taken:
+            await _take(context, run, step)
+    results = [one for one in context.profile_steps if one.title in titles]
+    failed = [one for one in results if one.outcome is Outcome.FAILED]
+    summary = "; ".join(f"{one.title}: {one.detail}" for one in failed or results)
+    if failed:
+        raise Incomplete(summary)
+    return summary
+
+
+async def _take(context: OperationContext, run: Run, step: Step) -> None:
+    """A step that fails is a warning, because the host works without it."""
+    outcome, detail = Outcome.FAILED, f"it took longer than {duration(step.seconds)}"
+    with trio.move_on_after(step.seconds):
+        try:
+            outcome, detail = Outcome.DONE, await step.take(run) or "no change needed"
+        except ProfileFailed as exc:
+            detail = str(exc)
+    news = (
+        context.activity(Event.PROFILE_APPLIED, f"{step.title}: {detail}")
+        if outcome is Outcome.DONE
+        else context.activity(
+            Event.PROFILE_FAILED, f"{step.title} failed: {detail}. {step.advice}", Level.WARNING
+        )
+    )
+
+    def finish(change: Change) -> None:
+        profile_steps.finish(change.db, context.operation.id, step.title, outcome, detail)
+        change.note(news)
+
+    await context.fleet.change(finish)

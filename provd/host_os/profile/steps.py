@@ -1,0 +1,164 @@
+"""The steps that set up a host as its profile describes, in their order."""
+
+from collections.abc import Awaitable, Callable, Collection, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.config_backup import CephServices
+from provd.domain.lifecycle import State
+from provd.domain.provisioning.network import Interface
+from provd.domain.provisioning.profile import Profile, Repositories
+from provd.host_os import scripts
+from provd.host_os.ceph.osds import start_ceph
+from provd.host_os.network import set_up_network
+from provd.host_os.profile import own_script
+from provd.host_os.restore.data_disks import data_pools, import_data_disks
+from provd.host_os.restore.mounts import unescape
+from provd.host_os.restore.plan import Plan
+from provd.host_os.scripts import Run, run_script
+
+
+@frozen(kw_only=True)
+class Step:
+    title: str
+    take: Callable[[Run], Awaitable[str]]
+    """Returns what it changed; empty: nothing. It can be taken again. Raises `ProfileFailed`."""
+    advice: str
+    """What to do if it fails."""
+    seconds: float = 60.0
+    """How long it may take."""
+    state: State = State.FIRST_BOOT
+    """The state of the host when provd takes the step. Before the join, a restart harms nobody."""
+    downloads: bool = False
+
+
+def network_step(interfaces: Sequence[Interface]) -> Step:
+    return Step(
+        title="network",
+        take=partial(set_up_network, interfaces=interfaces),
+        advice="The host keeps the network of the installer. The new file is "
+        "/etc/network/interfaces.provd-rejected on the host",
+        seconds=300,
+    )
+
+
+def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
+    """The mount points in `later` only get their entries, because their servers do not run yet."""
+    mounts, pools = (plan.mounts, data_pools(plan.old)) if plan else ((), None)
+    mounts = [evolve(one, was_mounted=False) if unescape(one.target) in later else one for one in mounts]
+    return Step(
+        title="data disks",
+        take=partial(import_data_disks, mounts=mounts, pools=pools),
+        advice="The data is untouched. Check `zpool import` and /etc/fstab on the host",
+        seconds=600,
+    )
+
+
+def ceph_step(profile: Profile, old: CephServices) -> Step:
+    return Step(
+        title="Ceph",
+        take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
+        advice="The data of its OSDs is untouched. Continue as in `provd manual cluster-types`",
+        seconds=1200,
+        state=State.JOINING,
+    )
+
+
+def free_repository_step() -> Step:
+    """It downloads nothing, so a cluster can be created without the internet."""
+    return Step(
+        title="package repositories",
+        take=lambda run: run_script(run, scripts.SOURCES + 'echo "$1"\n', Repositories.NO_SUBSCRIPTION),
+        advice="In Proxmox VE, select the node, then Updates → Repositories, and add No-Subscription",
+    )
+
+
+def script_step(path: Path) -> Step:
+    return Step(
+        title="script",
+        take=partial(own_script.run_on_host, path=path),
+        advice="Its output is in /var/log/provd-script.log on the host",
+        seconds=1800,
+        state=State.JOINING,
+    )
+
+
+def steps_of(profile: Profile) -> Iterator[Step]:
+    """All except the three above, which an operation takes separately."""
+
+    def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
+        return lambda run: run_script(run, text, *values)
+
+    if profile.dns:
+        yield Step(
+            title="DNS servers",
+            take=script(scripts.DNS, *map(str, profile.dns)),
+            advice="Check /etc/resolv.conf on the host",
+        )
+    if profile.ntp:
+        yield Step(
+            title="time servers",
+            take=script(scripts.NTP, *profile.ntp),
+            advice="Check `systemctl status chrony` on the host",
+        )
+    if profile.repositories is not None:
+        yield Step(
+            title="package repositories",
+            take=script(scripts.REPOSITORIES, profile.repositories, profile.subscription_key or ""),
+            advice="A reinstalled server has a new server ID: reissue its subscription key in Proxmox's shop"
+            if profile.subscription_key
+            else "Check that the host can reach the repositories",
+            downloads=True,
+            seconds=300,
+        )
+    if profile.packages or profile.microcode:
+        microcode = "microcode" if profile.microcode else ""
+        yield Step(
+            title="packages",
+            take=script(scripts.PACKAGES, microcode, *(profile.packages or ())),
+            advice="Check the names of the packages, and that the host can reach its repositories",
+            downloads=True,
+            seconds=1200,
+        )
+    if profile.kernel_arguments:
+        yield Step(
+            title="kernel arguments",
+            take=script(scripts.KERNEL, *profile.kernel_arguments),
+            advice="Check /etc/default/grub.d and /etc/kernel/cmdline on the host",
+            seconds=300,
+        )
+    if profile.pci_passthrough:
+        yield Step(
+            title="PCI passthrough",
+            take=script(scripts.PASSTHROUGH, ",".join(profile.pci_passthrough)),
+            advice="Check /etc/modprobe.d/provd-passthrough.conf on the host",
+            seconds=300,
+        )
+    if profile.ssh_keys:
+        yield Step(
+            title="SSH keys",
+            take=script(scripts.SSH_KEYS, *profile.ssh_keys),
+            advice="Check the files in /root/.ssh on the host",
+        )
+    for storage in profile.storage or ():
+        source = storage.pool or storage.path or storage.vgname or ""
+        options = ["--content", ",".join(storage.content)]
+        if storage.thinpool is not None:
+            options += ["--thinpool", storage.thinpool]
+        yield Step(
+            title=f"storage {storage.id}",
+            take=script(scripts.STORAGE, storage.id, storage.type, source, *options),
+            advice="Create what is missing on the host, then add it in Proxmox VE: Datacenter → Storage",
+            state=State.JOINING,
+        )
+    if profile.acme is not None:
+        yield Step(
+            title="ACME certificate",
+            take=script(scripts.ACME, profile.acme.account, profile.acme.plugin or "standalone"),
+            advice="Check the account and the plugin in Proxmox VE: Datacenter → ACME. Then order the "
+            "certificate on the page of the node",
+            seconds=300,
+            state=State.JOINING,
+        )

@@ -1,0 +1,61 @@
+"""Adds the users and groups of the old system to those of the new one, which stay as they are."""
+
+import re
+from collections.abc import Mapping, Sequence
+from itertools import chain, count
+
+from provd.host_os.config_backup.saved_system import Settings
+
+Table = dict[str, list[str]]
+
+_COLUMNS = {"etc/passwd": 7, "etc/shadow": 9, "etc/group": 4, "etc/gshadow": 4}
+
+
+def names(system: Settings) -> tuple[Sequence[str], Sequence[str]]:
+    """The users and groups of people, and the system accounts."""
+    rows = [*_table(system, "etc/passwd").values(), *_table(system, "etc/group").values()]
+    people = [row[0] for row in rows if re.fullmatch(r"[1-5]?\d{4}|\d{6,}", row[2])]
+    return people, [row[0] for row in rows if row[0] not in people]
+
+
+def root_shell(system: Settings) -> str:
+    """It does not come back: provd could not log in if that shell were missing."""
+    return _table(system, "etc/passwd").get("root", [""])[-1]
+
+
+def merged(old: Settings, new: Settings) -> Mapping[str, str]:
+    """The text of each file that changes. An account keeps its number, unless the new system uses it."""
+    tables = {path: _table(new, path) for path in _COLUMNS}
+    users, groups = tables["etc/passwd"], tables["etc/group"]
+    old_users, old_groups = _table(old, "etc/passwd"), _table(old, "etc/group")
+    _add(groups, old_groups)
+    numbers = {row[2]: groups[name][2] for name, row in old_groups.items()}
+    for row in old_users.values():
+        row[3] = numbers.get(row[3], row[3])
+    _add(users, old_users)
+    for path in ("etc/shadow", "etc/gshadow"):
+        for name, row in _table(old, path).items():
+            tables[path].setdefault(name, row)
+    for path in ("etc/group", "etc/gshadow"):
+        for name, row in _table(old, path).items():
+            members = f"{tables[path][name][3]},{row[3]}".split(",")
+            tables[path][name][3] = ",".join(dict.fromkeys(filter(None, members)))
+    return {
+        path: "".join(":".join(row) + "\n" for row in table.values())
+        for path, table in tables.items()
+        if table != _table(new, path)
+    }
+
+
+def _add(table: Table, old: Table) -> None:
+    taken = {row[2] for row in table.values()}
+    reserved = taken | {row[2] for row in old.values()}
+    free = (one for one in map(str, chain(range(999, 99, -1), count(1000))) if one not in reserved)
+    for name, row in old.items():
+        if name not in table:
+            table[name] = [*row[:2], next(free) if row[2] in taken else row[2], *row[3:]]
+
+
+def _table(system: Settings, path: str) -> Table:
+    rows = (line.split(":") for line in system.lines(path))
+    return {row[0]: row for row in rows if len(row) == _COLUMNS[path]}

@@ -1,0 +1,351 @@
+"""Carries out a `Plan` on the new system, over SSH.
+
+Each action reads the system first and changes only what differs, so it can run again. It returns what it
+changed, and raises `ProfileFailed`.
+"""
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from shlex import quote
+
+import trio
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.provisioning.profile import Repositories
+from provd.host_os import scripts
+from provd.host_os.config_backup import paths, transfer
+from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.config_backup.paths import SSHD_CONFIG, Topic
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, Files, encode, pack, parents
+from provd.host_os.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
+from provd.host_os.restore import compare, interfaces, network, software
+from provd.host_os.restore.apt import install
+from provd.host_os.restore.kernel import drivers
+from provd.host_os.restore.kernel.drivers import Driver
+from provd.host_os.restore.kernel.next_boot import keep_cards
+from provd.host_os.restore.plan import BESIDE, Plan
+from provd.host_os.restore.preview import shown
+from provd.host_os.scripts import Run, run_script
+
+# /etc/pve has neither owners nor modes.
+_WRITE_SHARED = """\
+cat >"$r/$1.provd-new" && put "$r/$1" || exit
+case "$1" in */pveproxy-ssl.pem) systemctl reload-or-restart pveproxy >&2 ;; esac
+"""
+
+# The installer gives the root volume at most about a quarter of the disk.
+_GROW_ROOT = """\
+set -- "$1" $(lvs --noheadings --nosuffix --units m -o lv_size,vg_free pve/root | sed 's/[.,][0-9]*//g')
+[ $# = 3 ] && [ "$(($1 - $2))" -ge 1024 ] || exit 0
+more="$(($1 - $2 < $3 ? $1 - $2 : $3))"
+[ "$more" = 0 ] || lvextend --resizefs --size "+${more}m" pve/root >&2 || exit
+echo "$(($2 + more)) of $1 MiB for the root volume"
+"""
+
+# The marks are set before the files are written, so that a repeated step still acts on them.
+_MARK = 'for mark; do : >"$r/run/provd-$mark-wanted"; done\n'
+_ACTIVATE = """\
+status=0
+build() {
+    mark="$r/run/provd-$1-wanted"
+    shift
+    [ -e "$mark" ] || return 0
+    { ! command -v "$1" >/dev/null || "$@" >&2; } && rm "$mark" || { echo "E: $1 failed" >&2; status=1; }
+}
+build aliases newaliases
+build certificates update-ca-certificates
+build locales locale-gen
+build libraries ldconfig
+build hwdb systemd-hwdb update
+build units systemctl daemon-reload
+build initramfs update-initramfs -u -k all
+[ $# = 0 ] || systemctl disable --now -- "$@" >&2 || exit
+exit "$status"
+"""
+_BUILT_FROM = {
+    "aliases": re.compile(r"etc/(aliases|postfix/main\.cf)"),
+    "certificates": re.compile(r"usr/local/share/ca-certificates/.*"),
+    "locales": re.compile(r"etc/locale\.gen"),
+    "libraries": re.compile(r"etc/ld\.so\.conf.*|usr/local/lib/[^/]*\.so[\d.]*"),
+    "hwdb": re.compile(r".*/udev/hwdb\.d/.*"),
+    "units": re.compile(r".*/systemd/system/.*"),
+    "initramfs": re.compile(r"(usr/lib/firmware|etc/initramfs-tools)/.*"),
+}
+"""The sources of each file that a program builds, by the mark in `_ACTIVATE`."""
+
+_REMOVE = 'for file; do rm -f "$r/$file" || exit; done\n'
+
+# tar removes a file before it writes it, and a host that stops in between would start without a network.
+_MOVE_IN = """\
+next="$r/$1.provd-next"
+if [ -e "$next" ] || [ -L "$next" ]; then mv -f "$next" "$r/$1"; fi
+"""
+
+# Pairs of present and wanted names. Two cards may swap theirs, and a name may be an alternative one so far. A
+# card stays in its bridge. If one fails, all get their names back.
+_RENAME = """\
+name() {
+    ip link property del dev "$1" altname "$2" 2>/dev/null
+    ip link set dev "$1" down && ip link set dev "$1" name "$2"
+}
+status=0
+n=0; for pair; do n=$((n + 1)); name "${pair%=*}" "provd$n" || status=1; done
+for pair; do [ ! -e "$r/sys/class/net/${pair#*=}" ] || status=1; done
+n=0; for pair; do
+    n=$((n + 1)) card="${pair#*=}"
+    [ "$status" = 0 ] && name "provd$n" "$card" || { status=1 card="${pair%=*}"; name "provd$n" "$card"; }
+    ip link set dev "$card" up
+done
+[ "$status" != 0 ] || tar -xzpmf "$d/files" -C "$r/" || status=1
+echo "$status" >"$d/status"
+"""
+_START_RENAME = f"""\
+d="$r/run/provd-cards"
+mkdir "$d" 2>/dev/null || exit 0
+cat >"$d/files"
+r="$r" d="$d" setsid sh -c {quote(_RENAME)} provd "$@" >"$d/log" 2>&1 </dev/null &
+"""
+_AWAIT_RENAME = """\
+d="$r/run/provd-cards"
+[ -d "$d" ] || exit 0
+until [ -s "$d/status" ]; do [ -d "$d" ] || exit 0; sleep 0.2; done
+status="$(cat "$d/status")"
+echo "the cards could not be renamed: $(tail -n 1 "$d/log")" >&2
+rm -rf "$d"
+exit "$status"
+"""
+
+# provd still needs its key in authorized_keys2. Settings that exclude it apply from the next start on.
+# The ports of the first boot give way to settings that have provd's port.
+_RELOAD_SSH = """\
+if ! settings="$(sshd -T -f "$r/etc/ssh/sshd_config")"; then
+    for file; do
+        mv -f "$r/$file" "$r/$file.dpkg-old"
+        [ ! -e "$r/$file.provd-old" ] || mv -f "$r/$file.provd-old" "$r/$file"
+    done
+    echo "E: sshd rejects its old settings, which are in /etc/ssh with the ending .dpkg-old" >&2
+    exit 1
+fi
+own="$r/etc/ssh/sshd_config.d/provd-port.conf"
+port="$(sed -n '$s/^Port //p' "$own" 2>/dev/null)"
+for file; do
+    rm -f "$r/$file.provd-old"
+    ! grep -qiE "^[[:space:]]*Port[[:space:]=]+$port([[:space:]]|\\$)" "$r/$file" || rm -f "$own"
+done
+case "$settings" in *authorized_keys2*) systemctl reload ssh >&2 ;; esac
+"""
+_BACK_UP = 'for file; do [ ! -e "$r/$file" ] || cp -p "$r/$file" "$r/$file.provd-old" || exit; done\n'
+
+# `pvesm status` mounts the storages, which mounts and units can need. The comparison reports what fails.
+_START = """\
+timeout 40 pvesm status >/dev/null 2>&1
+timeout 60 mount -a >&2
+[ $# = 0 ] || timeout 120 systemctl start -- "$@" >&2
+exit 0
+"""
+
+_HAS_SDN = """! grep -qs '"type"' "$r/etc/pve/sdn/.running-config" || echo yes"""
+
+# A join does not write /etc/network/interfaces.d/sdn.
+_SDN = """\
+pvesh set "/nodes/$(hostname)/network" >&2 && ls "$r/etc/network/interfaces.d/sdn" >/dev/null || exit
+echo "applied the networks of the cluster"
+"""
+
+_ACCOUNTS = re.compile(r"etc/(passwd|group|g?shadow)")
+_NO_RESTART = (Topic.NAMES, Topic.SNIPPETS, Topic.GUESTS, Topic.KEYS, Topic.SOURCES, Topic.APT)
+_NEEDED_UNITS = re.compile(
+    r"ssh|corosync|networking|pve-cluster|pve-ha-|pveproxy|pvedaemon|proxmox-first|zfs|ceph"
+)
+
+
+async def restore_packages(run: Run, plan: Plan) -> str:
+    """Users come first, so that packages find them with their old numbers. Pins come with their sources."""
+    new = await read_settings(run, Detail.FILES)
+    first = (Topic.SOURCES, Topic.APT)
+    files = _missing(plan, new, lambda path, topic: topic in first or bool(_ACCOUNTS.fullmatch(path)))
+    await _write(run, plan, files)
+    # In a repair, they may be those that Ceph has just been installed from.
+    if surplus := () if new.ceph.release else plan.surplus_sources(new):
+        await run_script(run, _REMOVE, *surplus)
+    changes = [f"/{path}" for path in files]
+    entries = {path: one for path, one in {**new.entries, **files}.items() if path not in surplus}
+    if plan.repositories not in (None, software.repositories(Settings(entries))):
+        await run_script(run, scripts.SOURCES, str(plan.repositories))
+        changes.append(f"the repository {plan.repositories}")
+    if plan.profile.subscription_key:
+        with suppress(ProfileFailed):  # The step of the profile tries again, and says what to do.
+            await run_script(
+                run, scripts.REPOSITORIES, Repositories.ENTERPRISE, plan.profile.subscription_key
+            )
+    return shown([*await install.restore(run, plan, new), *changes])
+
+
+async def restore_files(run: Run, plan: Plan) -> str:
+    new = await read_settings(run, Detail.FILES)
+    others = (Topic.SOURCES, Topic.INTERFACES, Topic.CARDS, Topic.NODE)
+    files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
+    if marks := _marks(plan, files):
+        await run_script(run, _MARK, *marks)
+    # A blacklist waits for the driver that takes the place of the kernel's own.
+    wanted = plan.kept_drivers(new.release)
+    blacklists = {path: one for path, one in files.items() if plan.needs_driver(path, wanted)}
+    wrong = await _write_and_verify(run, plan, {path: files[path] for path in files.keys() - blacklists})
+    unbuilt = await drivers.build(run, wanted)
+    await _write(
+        run, plan, {path: one for path, one in blacklists.items() if not plan.needs_driver(path, unbuilt)}
+    )
+    await run_script(run, _ACTIVATE, *_units_to_disable(plan, new))
+    changes = [*await _restore_boot(run, plan, new, unbuilt), *(f"/{path}" for path in files)]
+    if changes and (taken_back := await keep_cards(run)):
+        raise ProfileFailed(taken_back)
+    if unbuilt:
+        names = shown(one.name for one in unbuilt)
+        raise ProfileFailed(f"DKMS could not build {names}, so the kernel's own drivers are not blocked")
+    if wrong:
+        raise ProfileFailed(f"these files differ from what provd has written: {shown(wrong)}")
+    return shown(changes)
+
+
+def _marks(plan: Plan, files: Files) -> Sequence[str]:
+    """What has to be built, or restarted, for these files to take effect."""
+    topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
+    marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
+    marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
+    return marks + (["initramfs"] if topics & {Topic.KERNEL, Topic.STORAGE} else [])
+
+
+def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
+    disabled = plan.old.names("disabled") & compare.enabled_units(new.files)
+    # SDN starts its own instances of dnsmasq, and needs the port.
+    disabled = disabled if plan.has_additions else disabled & {"dnsmasq.service"}
+    return sorted(unit for unit in disabled if not _NEEDED_UNITS.match(unit))
+
+
+async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[Driver]) -> Sequence[str]:
+    """The kernel arguments, and the size of the root volume. Returns what it changed."""
+    changes, arguments = [], drivers.without_blacklists(plan.kernel_arguments, unbuilt)
+    if not set(arguments) <= set(new.read("provd/cmdline").split()):
+        await run_script(run, scripts.KERNEL, *arguments)
+        changes.append("kernel arguments")
+    if plan.root_size and (grown := await run_script(run, _GROW_ROOT, str(int(plan.root_size * 1024)))):
+        changes.insert(0, grown)
+    return changes
+
+
+async def restore_network(run: Run, plan: Plan) -> str:
+    """The files are written only after their network has passed the trial."""
+    await await_rename(run)  # provd may have been restarted during it.
+    new = await read_settings(run, Detail.FILES)
+    links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
+    if names := network.renames(plan.card_names, new):
+        new = await rename_cards(run, new, plan.card_names, links)
+    else:
+        await _write(run, plan, links)
+    if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):
+        text = interfaces.flattened(network.moved(plan.old, new))
+        await try_network(run, encode(text), sufficient=sorted(compare.expected_interfaces(plan)))
+        # The trial has replaced the main file, even if only an included one was missing.
+        staged = {interfaces.MAIN: new.files[interfaces.MAIN], **files}
+        staged[f"{interfaces.MAIN}.provd-next"] = staged.pop(interfaces.MAIN)
+        await _write(run, plan, staged)
+        await run_script(run, _MOVE_IN, interfaces.MAIN)
+    await run_script(run, _ACTIVATE)
+    return shown(
+        [*(f"{name} is {wanted} again" for name, wanted in names.items()), *(f"/{one}" for one in files)]
+    )
+
+
+async def check_network(run: Run, plan: Plan) -> str:
+    """For a member whose network must stay as it is. Fails if `restore_network` would change it."""
+    new = await read_settings(run, Detail.FILES)
+    if network.renames(plan.card_names, new) or _missing(plan, new, lambda _, one: one is Topic.INTERFACES):
+        raise ProfileFailed(NETWORK_IN_USE)
+    return await restore_network(run, plan)
+
+
+async def rename_cards(run: Run, new: Settings, wanted: Mapping[str, str], links: Files) -> Settings:
+    """`wanted` has the names by MAC address, which `links` pin. Returns the system as it is afterwards."""
+    names = network.renames(wanted, new)
+    # The network of the installer must work with these names too: it is the way back.
+    fallback = {interfaces.MAIN: Entry.of(network.renamed(new.read(interfaces.MAIN), names))}
+    await run_script(run, _MARK, "initramfs")
+    with trio.move_on_after(ATTEMPT_SECONDS):  # The reply is lost if the card goes down first.
+        await run_script(run, _START_RENAME, *map("=".join, names.items()), stdin=pack({**links, **fallback}))
+    await await_rename(run)
+    new = await read_settings(run, Detail.FILES)
+    if network.renames(wanted, new):
+        raise ProfileFailed(f"the network cards {shown(names)} did not get their old names")
+    return new
+
+
+async def await_rename(run: Run) -> None:
+    while True:
+        with trio.move_on_after(ATTEMPT_SECONDS):
+            await run_script(run, _AWAIT_RENAME)
+            return
+
+
+async def has_sdn(run: Run) -> bool:
+    return bool(await run_script(run, _HAS_SDN))
+
+
+async def apply_sdn(run: Run) -> str:
+    return await run_script(run, _SDN)
+
+
+async def restore_services(run: Run, plan: Plan) -> str:
+    """Restore what needs the cluster, or could have locked provd out at the restart."""
+    new = await read_settings(run, Detail.UNITS)
+    # A file that the cluster has kept may have been edited since.
+    shared = _missing(plan, new, lambda path, topic: topic is Topic.NODE and path not in new.files)
+    for path, entry in sorted(shared.items()):
+        await run_script(run, _WRITE_SHARED, path, stdin=entry.content)
+    stopped = compare.stopped_units(plan, new)
+    if stopped or plan.mounts:
+        units = [one.unit for one in plan.mounts if one.unit and one.was_mounted]
+        await run_script(run, _START, *units, *stopped)
+    # The comparison reports it if the service that it needs does not run.
+    names = _missing(plan, new, lambda path, _: path == network.RESOLV) if plan.has_late_name_server else {}
+    if names and not compare.stopped_units(plan, await read_settings(run, Detail.UNITS)):
+        await _write(run, plan, names)
+    if ssh := _missing(plan, new, lambda path, _: bool(SSHD_CONFIG.fullmatch(path))):
+        await run_script(run, _BACK_UP, *ssh)
+        await _write(run, plan, ssh)
+        await run_script(run, _RELOAD_SSH, *ssh)
+    return shown(f"/{path}" for path in (*shared, *ssh))
+
+
+def _is_late(plan: Plan, path: str) -> bool:
+    """Such a file could cut the new system off before its services run."""
+    return bool(SSHD_CONFIG.fullmatch(path)) or (path == network.RESOLV and plan.has_late_name_server)
+
+
+def _topic(plan: Plan, path: str) -> Topic:
+    return plan.topics.get(path.removesuffix(BESIDE)) or paths.topic_of(path)
+
+
+def _missing(plan: Plan, new: Settings, wanted: Callable[[str, Topic], bool]) -> Files:
+    return {path: one for path, one in plan.missing_files(new).items() if wanted(path, _topic(plan, path))}
+
+
+async def _write(run: Run, plan: Plan, files: Files) -> None:
+    if not files:
+        return
+    old = plan.old.entries
+    directories = {parent: old[parent] for path in files for parent in parents(path) if parent in old}
+    links = [
+        path for path, entry in files.items() if paths.is_package_link(path, entry) and path.isprintable()
+    ]
+    await transfer.upload(run, {**directories, **files}, links)
+
+
+async def _write_and_verify(run: Run, plan: Plan, files: Files) -> Sequence[str]:
+    """Returns those that differ. This cannot wait for the comparison: a restored job may change them."""
+    empty = {path: plan.old.entries[path] for path in plan.empty_directories if path in plan.old.entries}
+    await _write(run, plan, {**empty, **files})
+    plain = {path: one for path, one in files.items() if not paths.is_package_link(path, one)}
+    written = await transfer.fetch(run, plain)
+    return sorted(f"/{path}" for path, one in plain.items() if not one.matches(written.get(path)))

@@ -1,0 +1,140 @@
+"""Finds what the inventory has promised, and the new system does not have or does not run."""
+
+import json
+import re
+from collections.abc import Collection, Iterable, Mapping, Sequence
+
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.config_backup import paths
+from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.restore import coverage, mounts, network, software
+from provd.host_os.restore.apt.packages import Course, installed
+from provd.host_os.restore.coverage import Fate
+from provd.host_os.restore.data_disks import data_pools
+from provd.host_os.restore.kernel.drivers import drivers
+from provd.host_os.restore.plan import BESIDE, Plan
+
+Differences = Mapping[str, Sequence[str]]
+"""Names by their kind, for people."""
+
+SETTLING = frozenset({"corosync links", "storages", "units"})
+"""These kinds can take some seconds after a join."""
+
+_REWRITTEN = re.compile(
+    r"etc/network/interfaces\.d/sdn|etc/(dnsmasq\.d|iscsi/\w+)/.+/.*|etc/\.git/.*|.*(\.log|_history|known_hosts)"
+)
+"""A running system changes these by itself, as its jobs do in /root and /home."""
+_ENABLED = re.compile(r"etc/systemd/system/[^/]+\.(?:wants|requires)/(\w[\w.@:\\-]*)", re.ASCII)
+
+
+def differences(plan: Plan, new: Settings) -> Differences:
+    old, chosen, present = plan.old, plan.packages(new.release), installed(new)
+    kernel = new.read("provd/next-kernel").strip()
+    pinned = plan.pinned_kernel(new.release)
+    built = {one.name for one in drivers(new) if kernel in one.kernels}
+    found: dict[str, Collection[str]] = {
+        "corosync links": _broken_links(new) - _broken_links(old),
+        "ZFS pools": _data_pools(old) - new.names("zfs-pools"),
+        "volume groups": old.names("volume-groups") - new.names("volume-groups") - {"pve"},
+        "storages": _storages(old) - _storages(new),
+        "names of network cards": {name for _, name in plan.card_names.items() - network.cards(new).items()},
+        "interfaces": expected_interfaces(plan) - new.names("interfaces"),
+        "addresses": _expected_addresses(plan, new) - _addresses(new),
+        "mounts": _missing_mounts(plan, new),
+        "units": stopped_units(plan, new),
+        "kernel arguments": set(plan.kernel_arguments) - set(new.read("provd/cmdline").split()),
+        "repository": {str(plan.repositories)} - {"None", str(software.repositories(new))},
+        "packages": [one.name for one in chosen.unmet(present, Course.CARRIED)],
+        "holds": chosen.unheld(present),
+        "drivers": {one.name for one in plan.kept_drivers(new.release)} - built,
+        "pinned kernel": {pinned} - {""} if new.lines("provd/kernel") != [pinned] or kernel != pinned else (),
+        "files": [f"/{path}" for path in _different_files(plan, new)],
+        f"files to merge with their {BESIDE}": [f"/{path}" for path in plan.conflicts(new)],
+        "not compared": old.names("unread") | new.names("unread"),
+    }
+    return {kind: sorted(map(one_line, names)) for kind, names in found.items() if names}
+
+
+def from_json(text: str) -> Differences:
+    """Earlier releases stored other keys, and empty lists."""
+    titles = {"zfs_pools": "ZFS pools", "volume_groups": "volume groups"}
+    return {titles.get(kind, kind): names for kind, names in json.loads(text).items() if names}
+
+
+def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
+    missing, there = plan.missing_files(new), {*new.files, *new.sizes("skipped"), *new.defaults}
+    there |= set(new.lines("provd/packaged")) & set(plan.old.lines("provd/packaged"))
+    for path, thing in coverage.files(plan, new.release).items():
+        # The plan leaves out a file that it does not have, or that a package of the new system owns.
+        if thing.fate is Fate.BACK and path in plan.topics and path not in there and path not in missing:
+            yield path
+    for path, entry in missing.items():
+        topic = paths.topic_of(path)
+        # Ceph's installation, SDN and ACME write these after provd has.
+        is_rewritten = (
+            _REWRITTEN.fullmatch(path)
+            or (topic is Topic.ADDITIONS and path.startswith(("root/", "home/")))
+            or (topic is Topic.SOURCES and "ceph" in f"{path} {entry.text}")
+            or (topic is Topic.NODE and plan.profile.acme is not None and path.endswith("/config"))
+        )
+        if not (is_rewritten and path in new.files) and not paths.is_package_link(path, entry):
+            yield path
+
+
+def expected_interfaces(plan: Plan) -> frozenset[str]:
+    configured = {stanza.name for stanza in network.stanzas(plan.old) if plan.has_network}
+    return plan.old.names("interfaces") & (configured | network.sdn_names(plan.old))
+
+
+def _expected_addresses(plan: Plan, new: Settings) -> set[str]:
+    configured = network.addresses(network.moved(plan.old, new)) if plan.has_network else ()
+    return {str(address.ip) for address in configured} & _addresses(plan.old)
+
+
+def _addresses(system: Settings) -> set[str]:
+    return set(re.findall(r" inet6? ([0-9a-f.:]+)", system.read("provd/addresses")))
+
+
+def _missing_mounts(plan: Plan, new: Settings) -> set[str]:
+    wanted = {one.target for one in plan.mounts}
+    automatic = {
+        mounts.unescape(one.target).rstrip("/") for one in plan.mounts if "noauto" not in one.options
+    }
+    before, pools = mounts.mounted(plan.old), _data_pools(plan.old)
+    # The volumes of containers have moved away with them.
+    automatic |= {
+        target
+        for target, source in before.items()
+        if source.partition("/")[0] in pools and not (mounts.GUEST_VOLUME.search(source) or "@" in source)
+    }
+    unmounted = (automatic & before.keys()) - mounts.mounted(new).keys()
+    return unmounted | (wanted - {one.target for one in mounts.mounts(new)})
+
+
+def _data_pools(system: Settings) -> frozenset[str]:
+    return data_pools(system) or frozenset()
+
+
+def _storages(system: Settings) -> set[str]:
+    return {name for name, _, status in system.rows("provd/storages", 3) if status == "active"}
+
+
+def _broken_links(system: Settings) -> set[str]:
+    """Reads the output of `corosync-cfgtool -s`."""
+    return {
+        f"link {number} to node {node}"
+        for number, text in re.findall(r"(?s)LINK ID (\d+)(.*?)(?=LINK ID|\Z)", system.read("provd/links"))
+        for node in re.findall(r"nodeid:?\s+(\d+):\s+disconnected", text)
+    }
+
+
+def enabled_units(files: Iterable[str]) -> set[str]:
+    return {unit[1] for path in files if (unit := _ENABLED.fullmatch(path))}
+
+
+def stopped_units(plan: Plan, new: Settings) -> Sequence[str]:
+    """Those that ran on the old system and are enabled on the new one, but do not run."""
+    return sorted(
+        (plan.old.names("units") & enabled_units(new.files.keys() & plan.topics)) - new.names("units")
+    )

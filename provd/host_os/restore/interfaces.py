@@ -1,0 +1,110 @@
+"""Reads the network files of a system as ifupdown2 does (interfaces(5)). Indentation has no meaning."""
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from fnmatch import fnmatchcase
+from ipaddress import ip_interface
+
+from attrs import frozen
+
+from provd.domain.provisioning.network import IPInterface
+from provd.host_os.config_backup.saved_system import Settings
+
+MAIN = "etc/network/interfaces"
+SDN = "etc/network/interfaces.d/sdn"
+MOST_SOURCED = 200
+
+_SOURCE = re.compile(r"^[ \t]*source(-directory)?[ \t]+(\S+).*$", re.MULTILINE)
+
+
+@frozen
+class Stanza:
+    name: str
+    method: str
+    options: list[tuple[str, str]]
+
+    def values(self, *keys: str) -> Sequence[str]:
+        return [
+            word for key, value in self.options if key.replace("_", "-") in keys for word in value.split()
+        ]
+
+    @property
+    def addresses(self) -> Sequence[IPInterface]:
+        found = []
+        for text in self.values("address"):
+            with suppress(ValueError):
+                found.append(
+                    ip_interface(text if "/" in text else "/".join([text, *self.values("netmask")[:1]]))
+                )
+        return found
+
+    @property
+    def ports(self) -> Sequence[str]:
+        return self.values("bridge-ports", "bond-slaves", "bond-ports", "slaves", "ovs-ports", "ovs-bonds")
+
+
+def stanzas(text: str) -> Sequence[Stanza]:
+    found: list[Stanza] = []
+    options: list[tuple[str, str]] = []
+    for line in text.replace("\\\n", " ").splitlines():
+        match line.split():
+            case ["iface", name, *rest]:
+                options = []
+                found.append(Stanza(name, "".join(rest[1:2]), options))
+            case [key, *_] if key == "auto" or key.startswith(("allow-", "source")):
+                options = []
+            case [key, *words] if not key.startswith("#"):
+                options.append((key, " ".join(words)))
+    return found
+
+
+def sourced_patterns(system: Settings) -> Iterator[str]:
+    for path in files(system):
+        for line in _SOURCE.finditer(system.read(path)):
+            yield _pattern(path, line)
+
+
+def files(system: Settings) -> Sequence[str]:
+    """The main file and all that it includes."""
+    seen: list[str] = []
+    _flatten(system, MAIN, seen)
+    return seen
+
+
+def flattened(system: Settings) -> str:
+    """The main file, with the text of the included files in place of its `source` lines."""
+    return _flatten(system, MAIN, [])
+
+
+def _flatten(system: Settings, path: str, seen: list[str]) -> str:
+    if path in seen or path not in system.files or len(seen) > MOST_SOURCED:
+        return ""
+    seen.append(path)
+    if link := system.files[path].link:
+        return _flatten(system, resolve(path, link), seen)
+
+    def include(line: re.Match[str]) -> str:
+        return "\n".join(_flatten(system, one, seen) for one in matching(system.files, _pattern(path, line)))
+
+    return _SOURCE.sub(include, system.read(path))
+
+
+def matching(paths: Iterable[str], pattern: str) -> Sequence[str]:
+    """The files that a shell would find."""
+    return sorted(
+        path
+        for path in paths
+        if (path.count("/"), path.count("/.")) == (pattern.count("/"), pattern.count("/."))
+        and (path == pattern or fnmatchcase(path, pattern))
+    )
+
+
+def resolve(path: str, target: str) -> str:
+    """The path that `target` means in the file or link `path`."""
+    return posixpath.normpath(posixpath.join("/", posixpath.dirname(path), target)).lstrip("/")
+
+
+def _pattern(path: str, line: re.Match[str]) -> str:
+    return resolve(path, line[2] + ("/*" if line[1] else ""))

@@ -1,0 +1,188 @@
+"""Decides which mounts and encrypted volumes outlive the system disk, and under which names."""
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from attrs import evolve, frozen
+
+from provd.cluster.storage.layout import SYSTEM_MOUNTS, is_system_device
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import encode, parents
+from provd.proxmox.read.guest_config import GuestConfig
+
+LOCAL = "var/lib/vz"
+GUEST_VOLUME = re.compile(r"/(sub|base)vol-\d")
+_KERNEL_NAME = re.compile(r"/dev/((s|v|xv)d[a-z]|nvme\d|mmcblk\d|md\d|dm-\d)\w*")
+"""Such a name can mean another disk after a restart."""
+_UNIT = re.compile(r"etc/systemd/system/(\w[\w.@\\-]*\.(?:auto)?mount)")
+
+
+@frozen(kw_only=True)
+class Mount:
+    source: str
+    target: str
+    type: str = ""
+    options: str = ""
+    check: str = "0"
+    unit: str = ""
+    """The name of its systemd unit. Empty: it is in /etc/fstab."""
+    text: str = ""
+    """The content of that unit."""
+    was_mounted: bool = True
+    problem: str = ""
+    """Why it does not come back."""
+
+    @property
+    def line(self) -> str:
+        return f"{self.source} {self.target} {self.type} {_with_nofail(self.options)} 0 {self.check}"
+
+
+@frozen
+class Devices:
+    """The block devices of a system, by all their names."""
+
+    uuids: Mapping[str, str]
+    system: frozenset[str]
+    """Those on the disks of the root file system."""
+    root_pool: str
+
+    @classmethod
+    def of(cls, old: Settings) -> "Devices":
+        root = mounted(old).get("/", "")
+        pool = root.partition("/")[0]
+        uuids: dict[str, str] = {}
+        system = {root} - {""}
+        try:
+            disks = [list(_tree(one)) for one in json.loads(old.read("provd/lsblk.json"))["blockdevices"]]
+            for disk in disks:
+                names = {name: str(one.get("uuid") or "") for one in disk for name in _names(one)}
+                uuids |= names
+                if root in names or f"LABEL={pool}" in names:
+                    system |= names.keys()
+        except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+            pass  # Without a UUID, a kernel name is reported as lost.
+        return cls(uuids, frozenset(system), pool)
+
+    def is_erased(self, source: str) -> bool:
+        return is_system_device(source, self.system, self.root_pool)
+
+    def carry(self, mount: Mount) -> Mount:
+        if not (mount.source + mount.target).isprintable():
+            return evolve(mount, problem="its name has unreadable characters")
+        if self.is_erased(mount.source):
+            return evolve(mount, problem="it is on the system disk")
+        if mount.type == "swap" and re.match(r"/(?!dev/)", mount.source):
+            return evolve(mount, problem="swap files are not created again")
+        if not _KERNEL_NAME.fullmatch(mount.source):
+            return mount
+        if uuid := self.uuids.get(mount.source):
+            stable = f"/dev/disk/by-uuid/{uuid}" if mount.unit else f"UUID={uuid}"
+            return evolve(mount, source=stable, text=mount.text.replace(mount.source, stable))
+        return evolve(mount, problem=f"{mount.source} may be another disk in the new system")
+
+
+@frozen
+class KeptDirectories:
+    """Tells which paths are on data disks or file servers."""
+
+    is_kept: Mapping[str, bool]
+    """By mount point."""
+
+    @classmethod
+    def of(cls, old: Settings) -> "KeptDirectories":
+        devices = Devices.of(old)
+        return cls(
+            {
+                target.lstrip("/"): not devices.is_erased(source)
+                for target, source in mounted(old).items()
+                if target not in SYSTEM_MOUNTS and not target.startswith("/etc")
+            }
+        )
+
+    def has(self, path: str) -> bool:
+        return next((self.is_kept[one] for one in (path, *parents(path)) if one in self.is_kept), False)
+
+
+def _tree(device: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+    yield device
+    for child in device.get("children", ()):
+        yield from _tree(child)
+
+
+def _names(device: Mapping[str, Any]) -> Iterator[str]:
+    yield str(device.get("path"))
+    for key in ("uuid", "label", "partuuid", "partlabel", "id-link"):
+        if device.get(key):
+            yield f"{key.removesuffix('-link').upper()}={device[key]}"
+    if device.get("type") == "lvm":
+        yield "/dev/" + re.sub(r"--?", lambda dash: "-" if dash[0] == "--" else "/", device["name"])
+
+
+def mounted(system: Settings) -> Mapping[str, str]:
+    """The source of each directory that is mounted now."""
+    return {unescape(target): source for target, source in system.rows("provd/mounts", 2)}
+
+
+def used_by_guests(system: Settings, pattern: str) -> set[str]:
+    """Searches the configurations of the node's guests."""
+    return set(re.findall(pattern, system.read("provd/guests"), re.MULTILINE))
+
+
+def guest_directories(system: Settings) -> frozenset[str]:
+    """Those that the node's containers mount."""
+    raw = GuestConfig.parse(system.read("provd/guests").replace("\n", "\t")).paths()
+    bound = {one.path.lstrip("/") for one in raw if not one.is_common and not one.path.startswith("/dev/")}
+    return frozenset(used_by_guests(system, r"^mp\d+: /([^,\n]*[^,/\n])") | bound)
+
+
+def storage_directories(system: Settings) -> frozenset[str]:
+    return frozenset({LOCAL, *(path.strip("/") for path in system.lines("provd/directories"))})
+
+
+def unescape(path: str) -> str:
+    """fstab writes odd bytes in octal, and findmnt in hexadecimal."""
+
+    def byte(code: re.Match[bytes]) -> bytes:
+        return bytes([int(code[1], 8) if code[1] else int(code[2], 16)])
+
+    return re.sub(rb"\\(?:([0-3][0-7]{2})|x([0-9a-f]{2}))", byte, encode(path)).decode(
+        errors="surrogateescape"
+    )
+
+
+def mounts(old: Settings) -> Iterator[Mount]:
+    """All that the installer did not set up."""
+    devices = Devices.of(old)
+    for source, target, kind, options, _, check in old.rows("etc/fstab", 6):
+        if kind and target not in SYSTEM_MOUNTS and not (kind == "swap" and devices.is_erased(source)):
+            yield devices.carry(
+                Mount(source=source, target=target, type=kind, options=options, check=check or "0")
+            )
+    for path, entry in sorted(old.files.items()):
+        if (unit := _UNIT.fullmatch(path)) and not entry.link:
+            keys = dict(re.findall(r"(?m)^(What|Where) *= *(.*\S)", entry.text))
+            is_enabled = any(one.endswith(f".wants/{unit[1]}") for one in old.files)
+            yield devices.carry(
+                Mount(
+                    options="" if is_enabled else "noauto",
+                    source=keys.get("What", ""),
+                    target=keys.get("Where", ""),
+                    unit=unit[1],
+                    text=entry.text,
+                )
+            )
+
+
+def encrypted(old: Settings) -> Iterator[Mount]:
+    """The volumes in /etc/crypttab, each with its new line as `text`."""
+    devices = Devices.of(old)
+    for name, source, key, options in old.rows("etc/crypttab", 4):
+        volume = devices.carry(Mount(source=source, target=name))
+        yield evolve(volume, text=f"{name} {volume.source} {key or 'none'} {_with_nofail(options)}")
+
+
+def _with_nofail(options: str) -> str:
+    """A host must start without a data disk or file server."""
+    return ",".join(dict.fromkeys(filter(None, [*options.split(","), "nofail"])))

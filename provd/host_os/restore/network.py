@@ -1,0 +1,212 @@
+"""Decides on the network files, card names and /etc/hosts of the new system."""
+
+import re
+from collections.abc import Mapping, Sequence
+from importlib.resources import files
+from ipaddress import ip_address
+
+from attrs import evolve
+
+from provd.domain.hosts import IPAddress, StaticAddress
+from provd.domain.provisioning.network import IPInterface
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, Files, encode
+from provd.host_os.restore import interfaces
+from provd.host_os.restore.uplinks import Uplink, uplinks
+
+HOSTS = "etc/hosts"
+RESOLV = "etc/resolv.conf"
+BEFORE_TAILSCALE = "etc/resolv.pre-tailscale-backup.conf"
+
+FUNCTIONS = f"tunnelled() {{\n{files(__package__).joinpath('tunnelled.sh').read_text()}}}\n"
+
+_TAILSCALE = re.compile(r"100\.100\.100\.100|fd7a:115c:a1e0::53")
+_OWN_SERVER = re.compile(rf"127\.0\.[01]\.\d+|::1|{_TAILSCALE.pattern}")
+_CARD = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
+_MAC = re.compile(r"(?<![\w:])(?:[0-9a-f]{2}:){5}[0-9a-f]{2}(?![\w:])", re.IGNORECASE)
+_NAMES_CARDS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
+
+
+def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
+    return interfaces.stanzas(interfaces.flattened(system))
+
+
+def uses_open_vswitch(system: Settings) -> bool:
+    """Whether its network needs that package, which the installer does not have."""
+    return any(stanza.values("ovs-type") for stanza in stanzas(system))
+
+
+def sdn_names(system: Settings) -> set[str]:
+    return {one.name for one in interfaces.stanzas(system.read(interfaces.SDN))}
+
+
+def addresses(system: Settings) -> Sequence[IPInterface]:
+    return [address for stanza in stanzas(system) for address in stanza.addresses]
+
+
+def cards(system: Settings) -> Mapping[str, str]:
+    """The names by MAC address. An address that several cards share cannot pin a name."""
+    found = _CARD.findall(system.read("provd/cards"))
+    macs = [mac for _, mac in found]
+    return {mac: name for name, mac in found if macs.count(mac) == 1}
+
+
+def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
+    """The old system as if it had other cards. `macs` has the address of the card that takes each name."""
+    before = cards(old)
+    replaced = {mac: macs[name] for mac, name in before.items() if name in macs}
+    entries = dict(old.entries)
+    for path, entry in old.files.items():
+        if not _NAMES_CARDS.fullmatch(path) or entry.link:
+            continue
+        named = {mac for mac, name in before.items() if f"Name={name}" in entry.text.split()}
+        if named and not named & replaced.keys() & {mac.lower() for mac in _MAC.findall(entry.text)}:
+            del entries[path]  # It finds its card by the slot, which means nothing on other hardware.
+        else:
+            text = _MAC.sub(lambda mac: replaced.get(mac[0].lower()) or mac[0], entry.text)
+            entries[path] = evolve(entry, content=encode(text))
+    entries["provd/cards"] = Entry.of("".join(f"{name} {mac}\n" for name, mac in macs.items()))
+    return Settings(entries)
+
+
+def used_cards(system: Settings) -> frozenset[str]:
+    """The names of the cards that have an address, or are part of a bridge, bond or VLAN."""
+    used: set[str] = set()
+    for stanza in stanzas(system):
+        is_used = stanza.addresses or stanza.method == "dhcp"
+        used.update(stanza.ports, stanza.values("vlan-raw-device"), [stanza.name] if is_used else [])
+    return frozenset(cards(system).values()) & {name.partition(".")[0] for name in used}
+
+
+def link_files(names: Mapping[str, str], own: Files) -> Files:
+    """Files that pin these names. udev uses only one file per card, so an `own` one gets the name."""
+    files = dict(own)
+    for mac, name in names.items():
+        matching = {path: entry for path, entry in own.items() if mac in entry.text.lower()}
+        if any(f"Name={name}" in entry.text.split() for entry in (matching or own).values()):
+            continue
+        for path, entry in matching.items():
+            if sum(other in entry.text.lower() for other in names) == 1:
+                text = re.sub(r"(?m)^Name(Policy)?=.*\n?", "", entry.text)
+                files[path] = Entry.of(text.replace("[Link]", f"[Link]\nName={name}"))
+        if not matching:
+            # Proxmox VE's own tools look for pinned names here.
+            files[f"usr/local/lib/systemd/network/50-pmx-{name}.link"] = Entry.of(
+                f"[Match]\nMACAddress={mac}\nType=ether\n\n[Link]\nName={name}\n"
+            )
+    return files
+
+
+def renames(names: Mapping[str, str], new: Settings) -> Mapping[str, str]:
+    """The wanted name of each card of the new system that has another one."""
+    return {name: names[mac] for mac, name in cards(new).items() if names.get(mac, name) != name}
+
+
+def renamed(text: str, names: Mapping[str, str]) -> str:
+    return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], text)
+
+
+def management(system: Settings) -> tuple[IPInterface, str] | None:
+    """The address with the default route, and its gateway. IPv4 comes first."""
+    found = [
+        (address, gateway)
+        for stanza in stanzas(system)
+        for gateway in stanza.values("gateway")
+        for address in stanza.addresses
+        if (":" in gateway) == (address.version == 6)
+    ]
+    return min(found, key=lambda one: one[0].version, default=None)
+
+
+def static_address(system: Settings) -> StaticAddress | None:
+    """The management address as an option for the installer."""
+    if (found := management(system)) is None:
+        return None
+    address, gateway = found
+    try:
+        return StaticAddress(
+            cidr=address,
+            gateway=ip_address(gateway),
+            dns=ip_address([*first_name_servers(system), gateway][0]),
+        )
+    except ValueError:
+        return None
+
+
+def name_servers(system: Settings, path: str = RESOLV) -> Sequence[str]:
+    return [server for key, server in system.rows(path, 2) if key == "nameserver"]
+
+
+def needs_service(system: Settings, server: str) -> bool:
+    """Whether a name server is reached only through a program on the node, or through a tunnel."""
+    return bool(_OWN_SERVER.fullmatch(server)) or server in system.names("tunnelled")
+
+
+def uses_tailscale(system: Settings) -> bool:
+    """Its login is in /var/lib, and so does not come back."""
+    return any(map(_TAILSCALE.fullmatch, name_servers(system)))
+
+
+def first_name_servers(system: Settings) -> Sequence[str]:
+    """Those that a system can reach before anything is restored."""
+    every = [
+        *name_servers(system),
+        *(name_servers(system, BEFORE_TAILSCALE) if uses_tailscale(system) else ()),
+    ]
+    return [server for server in every if not needs_service(system, server)]
+
+
+def management_ports(system: Settings) -> frozenset[str]:
+    """The network cards that carry the management address without a VLAN tag."""
+    address = management(system)
+    return frozenset(
+        one.card for one in (uplinks_to(system, address[0].ip) if address else ()) if not one.tag
+    )
+
+
+def management_cards(system: Settings) -> frozenset[str]:
+    """Those without a tag, or else those with one."""
+    return management_ports(system) or frozenset(one.card for one in management_uplinks(system, None))
+
+
+def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
+    """Those of the interface with this address, else of the interfaces in its network."""
+    every = stanzas(system)
+    near = [one for one in every if any(address in own.network for own in one.addresses)]
+    exact = [one for one in near if any(address == own.ip for own in one.addresses)]
+    found = frozenset(way for one in exact or near for way in uplinks(every, one.name))
+    # Other ports of a bridge, such as a tunnel, do not lead to the switch.
+    return frozenset(way for way in found if way.card in cards(system).values()) or found
+
+
+def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:
+    """`known` is the node's address in the cluster. It counts if no interface has a gateway."""
+    address, every = found[0].ip if (found := management(system)) else known, stanzas(system)
+    leased = (way for one in every if one.method == "dhcp" for way in uplinks(every, one.name))
+    return (address and uplinks_to(system, address)) or frozenset(leased)
+
+
+def moved(old: Settings, new: Settings) -> Settings:
+    """The old settings with the management address and gateway of the new system."""
+    before, after = management(old), management(new)
+    if before is None or after is None or before == after:
+        return old
+    if after[0].ip != before[0].ip and after[0].ip in {one.ip for one in addresses(old)}:
+        return old
+    ip = re.escape(str(before[0].ip))
+    entries = dict(old.entries)
+    for path in {HOSTS, *interfaces.files(old)} & entries.keys():
+        text = re.sub(rf"(address\s+){ip}(/\d+)?(?!\S)", rf"\g<1>{after[0]}", old.read(path))
+        text = re.sub(rf"(?<![\w.:]){ip}(?![\w.])", str(after[0].ip), text)
+        text = re.sub(rf"(gateway\s+){re.escape(before[1])}(?!\S)", lambda line: line[1] + after[1], text)
+        entries[path] = evolve(entries[path], content=encode(text))
+    return Settings(entries)
+
+
+def hosts(old: Settings, new: Settings) -> str:
+    """The old file. Lines with new names, such as another domain, come first and so take precedence."""
+    if set(old.lines(HOSTS)) <= set(new.lines(HOSTS)):
+        return new.read(HOSTS)
+    known = {name for line in old.lines(HOSTS) for name in line.split()[1:]}
+    added = [line for line in new.lines(HOSTS) if not known.issuperset(line.split()[1:])]
+    return "".join(f"{line}\n" for line in added) + old.read(HOSTS)

@@ -1,0 +1,376 @@
+"""Decides what the new system gets from the old one. The forecast, the steps and the comparison ask it."""
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache, cached_property, partial
+from hashlib import md5
+
+from attrs import evolve, frozen
+
+from provd.domain.hosts import IPAddress
+from provd.domain.provisioning.network import IPInterface
+from provd.domain.provisioning.profile import NO_PROFILE, Profile, Repositories
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.config_backup import paths
+from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry, Files, encode, is_below, parents
+from provd.host_os.config_backup.unpackaged_files import Found, Kind, empty_directories, stock
+from provd.host_os.restore import accounts, interfaces, mounts, network, software
+from provd.host_os.restore.apt.packages import PINNED_KERNEL, Course, Packages, choose
+from provd.host_os.restore.kernel.drivers import Driver, blacklisted, drivers, without_blacklists
+from provd.host_os.restore.mounts import Mount
+
+BESIDE = ".dpkg-old"
+"""The ending of an old file beside the new one. Programs that read whole directories ignore it."""
+
+NOT_CHOSEN = "not chosen"
+TOO_LARGE = "over the size limits"
+DAMAGED = "whose saved copies are damaged"
+CONFIGURED = "replaced by the profile or the host's options"
+OLD_RELEASE = "for another release of Debian"
+NO_DRIVER = "because they block a driver whose replacement does not come back"
+NO_NAME_SERVER = "because the new system could not reach its name server"
+NO_KEY = "because their key does not come back"
+NO_TARGET = "because what they need does not come back"
+
+PARTS_DEPTH = 3
+"""A link enables a timer, which starts a service, which runs a program."""
+
+KEYS = "root/.ssh/authorized_keys2"
+
+_APT_SETTINGS = re.compile(r"etc/apt/(apt\.conf|preferences)")
+_ANY_RELEASE = re.compile(r"(?!etc/).*|etc/(aliases|environment|hosts\.\w+|motd|postfix/main\.cf)", re.DOTALL)
+"""Additions that replace the file of a new release."""
+
+
+@frozen(slots=False)
+class Plan:
+    old: Settings
+    restore: Restore
+    profile: Profile = NO_PROFILE
+    configured: frozenset[str] = frozenset()
+    """Files that the installer writes from options of the host."""
+    root_size: float | None = None
+    """The GiB of the old root volume, which can be more than the installer gives it."""
+    archive_room: int = 0
+    """How many bytes of the other files provd can keep."""
+    is_saved: bool = False
+    """`old` is from saved settings, whose files the owner can download."""
+
+    @cached_property
+    def topics(self) -> Mapping[str, Topic]:
+        """The files that can come back as a whole."""
+        found = paths.topics(self.old)
+        return {path: one for path, one in found.items() if one not in (Topic.INSTALLATION, Topic.MERGED)}
+
+    @cached_property
+    def skipped(self) -> Mapping[str, int]:
+        """The files whose content provd does not have."""
+        return {**self.old.sizes("skipped"), **self.old.sizes("damaged")}
+
+    @cached_property
+    def stock(self) -> Mapping[str, Found]:
+        return stock(self.old)
+
+    @cached_property
+    def drivers(self) -> Sequence[Driver]:
+        return drivers(self.old)
+
+    @cached_property
+    def empty_directories(self) -> frozenset[str]:
+        """Those that come back."""
+        return frozenset(empty_directories(self.old) if self.has_additions else ())
+
+    @cached_property
+    def guest_directories(self) -> frozenset[str]:
+        return mounts.guest_directories(self.old)
+
+    @cached_property
+    def storage_directories(self) -> frozenset[str]:
+        return mounts.storage_directories(self.old)
+
+    @cached_property
+    def packages(self) -> Callable[[str], Packages]:
+        """By the release of the new system."""
+        lacks_key = self.repositories is Repositories.ENTERPRISE and not self.profile.subscription_key
+        closed = "enterprise.proxmox.com" if lacks_key else ""
+        return cache(
+            partial(choose, self.old, self.restore, named=self.profile.packages or (), closed=closed)
+        )
+
+    def lost_drivers(self, release: str) -> Sequence[Driver]:
+        chosen = self.packages(release)
+        lacks_headers = any("-headers-" in one.name for one in chosen.on(Course.NO_SOURCE)) and not any(
+            "-headers-" in one.name for one in chosen.on(Course.CARRIED)
+        )
+
+        def comes_back(one: Driver) -> bool:
+            if lacks_headers:
+                return False
+            if one.package:
+                return chosen.comes_back(one.package)
+            is_whole = not any(is_below(path, one.source) for path in self.skipped)
+            return self.has_additions and is_whole and f"{one.source}/dkms.conf" in self.topics
+
+        return [one for one in self.drivers if not comes_back(one)]
+
+    def kept_drivers(self, release: str) -> Sequence[Driver]:
+        lost = self.lost_drivers(release)
+        return [one for one in self.drivers if one not in lost]
+
+    def needs_driver(self, path: str, among: Iterable[Driver]) -> bool:
+        """Whether a file keeps the kernel's own driver out for the sake of one of these."""
+        text = self.old.read(path) if path.startswith("etc/modprobe.d/") else ""
+        return bool(text) and any(one.replaces(blacklisted(text)) for one in among)
+
+    def pinned_kernel(self, release: str) -> str:
+        """Empty: there is none, or it does not come back."""
+        version = "".join(self.old.lines(PINNED_KERNEL)[:1])
+        carried = {one.name.removesuffix("-signed") for one in self.packages(release).on(Course.CARRIED)}
+        return version if carried & {f"proxmox-kernel-{version}", f"pve-kernel-{version}"} else ""
+
+    @property
+    def is_clean(self) -> bool:
+        return self.restore is Restore.CLEAN
+
+    @property
+    def has_additions(self) -> bool:
+        return self.restore is Restore.EVERYTHING
+
+    @property
+    def has_network(self) -> bool:
+        return not self.is_clean and self.profile.network is None and interfaces.MAIN in self.old.files
+
+    @property
+    def addresses(self) -> Sequence[IPInterface]:
+        """Those that come back in addition to the management address."""
+        management, _ = network.management(self.old) or (None, "")
+        return [one for one in network.addresses(self.old) if self.has_network and one != management]
+
+    def links(self, former: Mapping[int, str]) -> Sequence[IPAddress]:
+        """Those of `addresses` that were its corosync links, in their order."""
+        own = {str(one.ip): one.ip for one in self.addresses}
+        hosts = {name: ip for ip, *names in map(str.split, self.old.lines(network.HOSTS)) for name in names}
+        return [own[ip] for _, link in sorted(former.items()) if (ip := hosts.get(link, link)) in own]
+
+    @property
+    def profile_names(self) -> set[str]:
+        """The interfaces that the network of the profile uses."""
+        return {
+            name.partition(".")[0] for one in self.profile.network or () for name in (one.name, *one.lower)
+        }
+
+    @property
+    def card_names(self) -> Mapping[str, str]:
+        """By MAC address. With a network from the profile, only the names that it uses are pinned."""
+        used = self.profile_names
+        return {
+            mac: name for mac, name in network.cards(self.old).items() if self.has_network or name in used
+        }
+
+    @property
+    def repositories(self) -> Repositories | None:
+        if self.profile.subscription_key:
+            return Repositories.ENTERPRISE
+        return self.profile.repositories or (None if self.is_clean else software.repositories(self.old))
+
+    @property
+    def kernel_arguments(self) -> Sequence[str]:
+        if self.is_clean or self.profile.kernel_arguments is not None:
+            return ()
+        plain = filter(software.PLAIN_ARGUMENT.fullmatch, software.kernel_arguments(self.old))
+        return without_blacklists(plain, self.lost_drivers(self.old.release))
+
+    @property
+    def mounts(self) -> Sequence[Mount]:
+        active = mounts.mounted(self.old)
+        return [
+            evolve(one, was_mounted=not active or mounts.unescape(one.target).rstrip("/") in active)
+            for one in mounts.mounts(self.old)
+            if not one.problem and not self.is_clean
+        ]
+
+    def obstacle(self, path: str, release: str) -> str:
+        """Why a file does not come back to a system with that release of Debian. Empty: it does."""
+        topic = self.topics[path]
+        is_source = topic is Topic.SOURCES
+        is_official = is_source and software.is_official(self.old, path)
+        is_addition = topic is Topic.ADDITIONS or (is_source and not is_official)
+        if self.is_clean or (is_addition and not self.has_additions):
+            return NOT_CHOSEN
+        if path in self.skipped:
+            return DAMAGED if path in self.old.sizes("damaged") else TOO_LARGE
+        if self._is_configured(path) or (is_official and self._is_switched(path)):
+            return CONFIGURED
+        if is_source and self.old.source == "api" and not is_official:
+            return "their keys cannot be read without an SSH key"
+        is_other = release != self.old.release
+        if is_source and is_other and (is_official or not software.fits_release(self.old, path, release)):
+            return OLD_RELEASE
+        if is_other and _APT_SETTINGS.match(path) and not software.fits_release(self.old, path, release):
+            return OLD_RELEASE
+        return self._missing_half(path, release)
+
+    def is_replaced(self, path: str, release: str) -> bool:
+        """Whether the new system gets another such file, and the forecast says how they differ."""
+        return self.obstacle(path, release) == CONFIGURED or self.topics[path] is Topic.CARDS
+
+    def _missing_half(self, path: str, release: str) -> str:
+        """What belongs together comes back together, or not at all."""
+        old, topic = self.old, self.topics[path]
+        if path.startswith("etc/modprobe.d/") and self.needs_driver(path, self.lost_drivers(release)):
+            return NO_DRIVER
+        if (
+            path == network.RESOLV
+            and self.has_late_name_server
+            and (network.uses_tailscale(old) or not self.has_additions)
+        ):
+            return NO_NAME_SERVER
+        if topic is Topic.APT and paths.topic_of(path) is not Topic.APT:
+            users = [one for one in software.source_files(old) if path in paths.signing_keys(old, one)]
+            return NOT_CHOSEN if users and all(self.obstacle(one, release) for one in users) else ""
+        if topic is Topic.SOURCES and not all(
+            map(mounts.KeptDirectories.of(old).has, software.local_sources(old, path))
+        ):
+            return NO_TARGET
+        if topic is Topic.SOURCES and self.skipped.keys() & paths.signing_keys(old, path):
+            return NO_KEY
+        if path.startswith("usr/src/") and any(
+            is_below(path, one.source) for one in self.lost_drivers(release)
+        ):
+            return TOO_LARGE
+        if topic is Topic.ADDITIONS and not self._has_targets(path, release, PARTS_DEPTH):
+            return NO_TARGET
+        return ""
+
+    def _has_targets(self, path: str, release: str, depth: int) -> bool:
+        """Whether the programs of a unit come back, the service of a timer, and the target of a link."""
+        found = self.stock.get(path, Found(Kind.FILE))
+        if found.kind is Kind.LINK and found.package and not self.packages(release).comes_back(found.package):
+            return False
+        for part in paths.needed_by_unit(self.old, path) if depth else ():
+            if part in self.topics:
+                if part in self.skipped or not self._has_targets(part, release, depth - 1):
+                    return False
+            elif any(self._stays_behind(one) for one in (part, *(f"{top}/" for top in parents(part)))):
+                return False
+        return True
+
+    def _stays_behind(self, path: str) -> bool:
+        found = self.stock.get(path)
+        return (
+            found is not None
+            and found.kind in (Kind.FILE, Kind.TREE, Kind.ORPHANED)
+            and not path.startswith(("etc/", "var/"))
+        )
+
+    @property
+    def has_late_name_server(self) -> bool:
+        """Whether a name server answers only when the services of the old system run again."""
+        return any(network.needs_service(self.old, one) for one in network.name_servers(self.old))
+
+    def _is_switched(self, path: str) -> bool:
+        is_named = self.profile.repositories or self.profile.subscription_key
+        return bool(
+            is_named and self.repositories and software.is_switched(self.old, path, self.repositories)
+        )
+
+    def _is_configured(self, path: str) -> bool:
+        profile = self.profile
+        named: Mapping[str, object] = {
+            Topic.INTERFACES: profile.network,
+            Topic.CARDS: profile.network,
+            Topic.TIME: profile.ntp,
+            "etc/resolv.conf": profile.dns,
+            "etc/modprobe.d/provd-passthrough.conf": profile.pci_passthrough,
+            KEYS: profile.ssh_keys,
+        }
+        return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
+
+    def conflicts(self, new: Settings) -> Sequence[str]:
+        """Changed files whose package has changed them too. The new system keeps its own."""
+        return [path for path in self._carried(new) if self._conflicts(path, new)]
+
+    def _conflicts(self, path: str, new: Settings) -> bool:
+        old, topic = self.old, self.topics[path]
+        # The network has to work, and FRR reads the files of its earlier releases.
+        if topic in (Topic.SOURCES, Topic.INTERFACES) or path.startswith("etc/frr/"):
+            return False
+        if old.files[path].link or old.files[path].matches(new.files.get(path)):
+            return False
+        if path in old.defaults and path in new.defaults:
+            return old.defaults[path] != new.defaults[path]
+        exists = path in new.files or path in new.defaults or bool(paths.STOCK.fullmatch(path))
+        is_other = old.release != new.release
+        return exists and is_other and topic is Topic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
+
+    def _carried(self, new: Settings) -> Sequence[str]:
+        packaged = set(new.lines("provd/packaged")) - new.defaults.keys()
+        # The key of a source may belong to a package. The new system keeps its own version of that.
+        packaged |= set(self.old.lines("provd/packaged")) & (new.defaults.keys() | new.files.keys())
+        return [
+            path
+            for path in self.topics
+            if path in self.old.files and path not in packaged and not self.obstacle(path, new.release)
+        ]
+
+    def surplus_sources(self, new: Settings) -> Sequence[str]:
+        """The installer's package sources that the old system did not have, if all of its own come back."""
+        official = [path for path in software.source_files(self.old) if software.is_official(self.old, path)]
+        if not official or any(self.obstacle(path, new.release) for path in official):
+            return ()
+        surplus = (path for path in software.source_files(new) if path not in self.old.files)
+        has_debian = any(software.has_debian(self.old, path) for path in official)
+        return [
+            path
+            for path in surplus
+            if software.is_official(new, path) and (has_debian or not software.has_debian(new, path))
+        ]
+
+    def missing_files(self, new: Settings) -> Files:
+        """What has to be written to the new system. Empty once it is restored."""
+        old = network.moved(self.old, new)
+        files = {
+            path + (BESIDE if self._conflicts(path, new) else ""): old.files[path]
+            for path in self._carried(new)
+        }
+        own_links = {path: one for path, one in files.items() if self.topics.get(path) is Topic.CARDS}
+        files |= network.link_files(self.card_names, own_links)
+        for path, text in self._merged(old, new, files).items():
+            files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")
+        if "etc/sysctl.conf" in files and old.release != new.release:
+            # Debian 13 reads only the directory.
+            files["etc/sysctl.d/99-sysctl.conf"] = Entry(link="../sysctl.conf")
+        # The new system has files of its own, so the last ones may exceed the limits there.
+        unread = new.sizes("skipped")
+        return {
+            path: entry
+            for path, entry in files.items()
+            if not _has(new, path, entry) and unread.get(path) != (entry.size or len(entry.link))
+        }
+
+    def _merged(self, old: Settings, new: Settings, files: Files) -> Mapping[str, str]:
+        """The files that combine lines of both systems."""
+        texts = dict(accounts.merged(old, new)) if self.has_additions else {}
+        if network.HOSTS in files:
+            texts[network.HOSTS] = network.hosts(old, new)
+        if KEYS in files:  # The new file has the key with which provd is logged in.
+            texts[KEYS] = _with_lines(
+                new, KEYS, (one for one in old.lines(KEYS) if "expiry-time=" not in one)
+            )
+        if not self.is_clean and (volumes := [one.text for one in mounts.encrypted(old) if not one.problem]):
+            texts["etc/crypttab"] = _with_lines(new, "etc/crypttab", volumes)
+        return texts
+
+
+def _has(system: Settings, path: str, entry: Entry) -> bool:
+    if path in system.files or path in system.lines("provd/deleted"):
+        return entry.matches(system.files.get(path))
+    default = system.defaults.get(path)
+    return default is not None and default == md5(entry.content, usedforsecurity=False).hexdigest()
+
+
+def _with_lines(system: Settings, path: str, lines: Iterable[str]) -> str:
+    added = [line for line in lines if line not in system.lines(path)]
+    return "".join(f"{line}\n" for line in [*system.read(path).splitlines(), *added])

@@ -1,0 +1,16 @@
+"""What a node uses on the network, according to its settings."""
+
+from collections.abc import Collection
+
+from provd.domain.cluster.cluster import Storage
+from provd.domain.guests.infrastructure_guests import Service
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.restore.mounts import mounts, unescape
+from provd.proxmox.read import services
+
+_NETWORK_FILES = ("etc/network/interfaces", "etc/resolv.conf")
+
+
+def of_settings(node: str, settings: Settings, storages: Collection[Storage]) -> list[Service]:
+    shares = [(one.source, unescape(one.target)) for one in mounts(settings)]
+    return services.of_node(node, "\n".join(map(settings.read, _NETWORK_FILES)), shares, storages)

@@ -1,0 +1,90 @@
+"""Decides on the package sources and kernel arguments of the new system."""
+
+import re
+from collections.abc import Sequence
+
+from provd.domain.provisioning.profile import Repositories
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.restore import interfaces
+
+_SOURCES = re.compile(r"etc/apt/sources\.list(\.d/[^/]+\.(list|sources))?")
+OFFICIAL = re.compile(r"\.proxmox\.com|\.debian\.org|pve-(no-subscription|enterprise)")
+_DEBIAN = re.compile(r"\b(stretch|buster|bullseye|bookworm|trixie|forky)\b")
+
+_OF_INSTALLATION = re.compile(
+    r"(BOOT_IMAGE|root\w*|initrd|boot|resume\w*|cryptdevice|cryptopts|rd\.[\w.]+)=.*|ro|rw|quiet|vmlinuz|\$.*"
+    r"|panic=31"  # The trial of a kernel adds it for one boot.
+)
+PLAIN_ARGUMENT = re.compile(r"[\w.,:=/@+%!()-]+", re.ASCII)
+"""Neither GRUB nor a shell interprets it."""
+
+
+def of_installer(release: str) -> Sequence[str]:
+    """The source files of a new system with this release of Debian."""
+    if release == "bookworm":
+        return [f"etc/apt/sources.list{name}" for name in ("", ".d/pve-enterprise.list", ".d/ceph.list")]
+    return [f"etc/apt/sources.list.d/{name}.sources" for name in ("debian", "pve-enterprise", "ceph")]
+
+
+def source_files(system: Settings) -> Sequence[str]:
+    return list(filter(_SOURCES.fullmatch, system.files))
+
+
+def is_official(system: Settings, path: str) -> bool:
+    """Whether a file has sources of Debian or Proxmox."""
+    return path == "etc/apt/sources.list" or bool(OFFICIAL.search(system.read(path)))
+
+
+def fits_release(system: Settings, path: str, release: str) -> bool:
+    """Whether a file names no other release of Debian."""
+    return set(_DEBIAN.findall("\n".join(system.lines(path)))) <= {release}
+
+
+def repositories(system: Settings) -> Repositories | None:
+    active = "\n".join(_active(system, path) for path in source_files(system))
+    if re.search(r"pve-?(no-subscription|test)", active):
+        return Repositories.NO_SUBSCRIPTION
+    return Repositories.ENTERPRISE if "pve-enterprise" in active else None
+
+
+def is_switched(system: Settings, path: str, wanted: Repositories) -> bool:
+    """Whether a file has a source of Proxmox that the choice of a repository turns on or off."""
+    if wanted is Repositories.NO_SUBSCRIPTION and "//enterprise.proxmox.com/" in _active(system, path):
+        return True
+    has_repository = re.search(r"pve-?(no-subscription|test|enterprise)", system.read(path))
+    return wanted is not repositories(system) and bool(has_repository)
+
+
+def has_debian(system: Settings, path: str) -> bool:
+    """Whether a file surely has the main source of its release."""
+    suite = rf"(?<![\w-]){re.escape(system.release)}(?![\w-])"
+    return bool(re.search(rf"\.debian\.org/debian/?\s+(Suites:.*)?{suite}", _active(system, path)))
+
+
+def local_sources(system: Settings, path: str) -> Sequence[str]:
+    """The directories that the sources in a file are in."""
+    return re.findall(r"\b(?:file|copy):/+(\S+)", _active(system, path))
+
+
+def _active(system: Settings, path: str) -> str:
+    """The text without comments and disabled sources."""
+    paragraphs = system.read(path).split("\n\n")
+    active = "\n".join(one for one in paragraphs if not re.search(r"(?mi)^Enabled: *(no|false|0)", one))
+    return re.sub("#.*", "", active)
+
+
+def kernel_arguments(system: Settings) -> Sequence[str]:
+    """Those of the running kernel, and those that its boot loader has for the next start."""
+    running = system.read("provd/cmdline")
+    configured = system.read("etc/kernel/cmdline")
+    if "BOOT_IMAGE=" in running:
+        grub = ["etc/default/grub", *interfaces.matching(system.files, "etc/default/grub.d/*.cfg")]
+        text = "\n".join(map(system.read, grub))
+        configured = " ".join(re.findall(r'(?m)^GRUB_CMDLINE_LINUX(?:_DEFAULT)?="([^"\\`]*)"', text))
+    words = _words(running)
+    # The order and repetitions have a meaning, as in `hugepagesz=1G hugepages=4 hugepagesz=2M hugepages=4`.
+    return words + [word for word in _words(configured) if word not in words]
+
+
+def _words(line: str) -> list[str]:
+    return [word for word in re.findall(r'(?:"[^"]*"|\S)+', line) if not _OF_INSTALLATION.fullmatch(word)]

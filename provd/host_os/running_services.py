@@ -1,0 +1,47 @@
+"""Reads what works on a member, so that provd can tell what an update or a restart has broken."""
+
+import re
+from importlib.resources import files
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.updates.packages import Running, StopTask
+from provd.host_os.apt.commands import HEAD
+from provd.host_os.apt.replies import named_facts
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+_SCRIPT = files(__package__).joinpath("running_services.sh").read_text()
+
+AUDIT_COMMAND = shell(HEAD + "dpkg --audit || [ $? = 1 ]")
+
+
+def running_command() -> str:
+    return shell(HEAD + FUNCTIONS + _SCRIPT)
+
+
+def parse_running(done: Completed) -> Running:
+    """Raises `ClusterFailed`."""
+    found = named_facts(done)
+
+    def texts(fact: str) -> tuple[str, ...]:
+        return tuple(map(one_line, found[fact]))
+
+    stops = (line.partition(" ") for line in texts("stop"))
+    return Running(
+        boot_id="".join(found["boot"]),
+        stopped=texts("stopped"),
+        working=texts("working"),
+        services=texts("service"),
+        down=texts("down"),
+        stops=tuple(StopTask(int(guest) if guest.isdecimal() else None, upid) for guest, _, upid in stops),
+        unread=texts("unread"),
+    )
+
+
+def parse_unfinished(done: Completed) -> list[str]:
+    """Return the packages that `AUDIT_COMMAND` lists. Raises `ClusterFailed`."""
+    if done.exit_status != 0:
+        raise ClusterFailed(f"dpkg --audit failed: {done.last_lines}")
+    return [one_line(name) for name in re.findall(r"(?m)^ (\S+)", done.stdout)]

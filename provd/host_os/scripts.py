@@ -1,0 +1,211 @@
+"""Shell scripts for packages and system settings.
+
+Each script can run again: it changes only what differs, and prints one line about what it changed. PROVD_ROOT
+is a prefix for the paths, for tests; on a real host it is empty.
+"""
+
+from collections.abc import Awaitable
+from importlib.resources import files
+from typing import Protocol
+
+from provd.domain.errors import ProfileFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+
+class Run(Protocol):
+    """Runs a command on the host as root, and again if the connection is lost."""
+
+    def __call__(self, command: str, stdin: bytes = b"", /) -> Awaitable[Completed]: ...
+
+
+# `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd restarts a host before it joins.
+# After `until_done NAME`, a change counts as new until the script has succeeded once.
+HELPERS = """\
+r="${PROVD_ROOT:-}"
+umask 022
+changed= pending=
+until_done() {
+    pending="$r/var/lib/provd-pending-$1"
+    mkdir -p "${pending%/*}"
+    [ ! -e "$pending" ] || changed=yes
+    trap '[ $? != 0 ] || rm -f -- "$pending"' EXIT
+}
+note_change() { changed=yes; [ -z "$pending" ] || : >"$pending"; }
+put() {
+    if cmp -s -- "$1.provd-new" "$1"; then
+        rm -f -- "$1.provd-new"
+    else
+        note_change && mv -f -- "$1.provd-new" "$1" || exit
+    fi
+}
+apt() {
+    DEBIAN_FRONTEND=noninteractive apt-get -q -y -o APT::Update::Error-Mode=any -o DPkg::Lock::Timeout=600 \\
+        -o Dpkg::Options::=--force-confold "$@" >&2
+}
+restart_wanted() { : >"$r/run/provd-restart-wanted"; }
+"""
+
+SOURCES = files(__package__).joinpath("sources.sh").read_text()
+
+_SUBSCRIBE = """\
+if [ -n "$2" ] && ! pvesubscription get | grep -qF "$2"; then
+    note_change
+    pvesubscription set "$2" >&2 || exit
+fi
+[ -z "$changed" ] || { apt update && echo "$1"; }
+"""
+
+REPOSITORIES = "until_done repositories\n" + SOURCES + _SUBSCRIBE
+
+PACKAGES = """\
+processor=
+if [ "$1" = microcode ]; then
+    case "$(grep -m 1 vendor_id "$r/proc/cpuinfo")" in
+        *GenuineIntel) processor=intel-microcode ;;
+        *AuthenticAMD) processor=amd64-microcode ;;
+    esac
+fi
+shift
+missing=
+for package in $processor "$@"; do
+    case "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" in
+        installed) ;;
+        *) missing="$missing $package" ;;
+    esac
+done
+[ -n "$missing" ] || exit 0
+apt update && apt install $missing || exit
+case "$missing" in *-microcode*) restart_wanted ;; esac
+echo "installed$missing"
+"""
+
+# GRUB reads one file, and proxmox-boot-tool the other. A comment names the arguments of the last profile.
+KERNEL = """\
+until_done kernel
+grub="$r/etc/default/grub.d/provd-profile.cfg"
+cmdline="$r/etc/kernel/cmdline"
+mkdir -p "${grub%/*}"
+before="$(sed -n 's/^# Added by provd: //p' "$grub" 2>/dev/null)"
+printf '# Added by provd: %s\\nGRUB_CMDLINE_LINUX_DEFAULT="$GRUB_CMDLINE_LINUX_DEFAULT %s"\\n' "$*" "$*" \\
+    >"$grub.provd-new"
+put "$grub"
+if [ -f "$cmdline" ]; then
+    awk -v ours="$before $*" -v added="$*" '
+        BEGIN { split(ours, words, " "); for (i in words) drop[words[i]] }
+        NR == 1 {
+            for (i = 1; i <= NF; i++) if (!($i in drop)) line = line $i " "
+            $0 = line added
+        }
+        { print }' "$cmdline" >"$cmdline.provd-new"
+    put "$cmdline"
+fi
+for word; do
+    grep -qwF -- "$word" "$r/proc/cmdline" || restart_wanted
+done
+[ -n "$changed" ] || exit 0
+update-grub >&2 || exit
+[ ! -s "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2 || exit
+echo "$*"
+"""
+
+# The drivers of graphics and sound cards wait for vfio-pci, which takes these devices first.
+PASSTHROUGH = """\
+until_done passthrough
+file="$r/etc/modprobe.d/provd-passthrough.conf"
+{
+    echo "options vfio-pci ids=$1"
+    for driver in nouveau nvidia nvidiafb amdgpu radeon i915 xe snd_hda_intel; do
+        echo "softdep $driver pre: vfio-pci"
+    done
+} >"$file.provd-new"
+put "$file"
+printf 'vfio\\nvfio_iommu_type1\\nvfio_pci\\n' >"$r/etc/modules-load.d/provd-vfio.conf"
+[ -n "$changed" ] || exit 0
+update-initramfs -u -k all >&2 && restart_wanted && echo "$1"
+"""
+
+# The cluster may know the storage from other nodes, or from the time before the rebuild.
+STORAGE = """\
+id="$1" type="$2" source="$3" host="$(hostname)" config="$r/etc/pve/storage.cfg"
+shift 3
+case "$type" in
+    zfspool) zfs list "$source" >/dev/null || exit; set -- --pool "$source" "$@" ;;
+    lvm*) vgs "$source" >/dev/null || exit; set -- --vgname "$source" "$@" ;;
+    dir)
+        [ -d "$r$source" ] || { echo "$source does not exist" >&2; exit 1; }
+        ! mountpoint -q "$r$source" || set -- --is_mountpoint yes "$@"
+        set -- --path "$source" "$@"
+        ;;
+esac
+if grep -q "^[a-z]*: $id\\$" "$config"; then
+    nodes="$(awk -v id="$id" '/^[a-z]+: / { ours = $2 == id } ours && $1 == "nodes" { print $2 }' "$config")"
+    case ",$nodes," in ,, | *",$host,"*) exit 0 ;; esac
+    pvesm set "$id" --nodes "$nodes,$host" >&2 || exit
+else
+    pvesm add "$type" "$id" --nodes "$host" "$@" >&2 || exit
+fi
+echo "$source"
+"""
+
+# pvenode ends with 0 even if there is no certificate.
+ACME = """\
+file="$r/etc/pve/local/pveproxy-ssl.pem" domain="$(hostname --fqdn)"
+[ ! -e "$file" ] || exit 0
+pvenode config set --acme "account=$1" --acmedomain0 "domain=$domain,plugin=$2" >&2 || exit
+pvenode acme cert order >&2
+[ -e "$file" ] && echo "$domain"
+"""
+
+NTP = """\
+until_done ntp
+conf="$r/etc/chrony/chrony.conf"
+sources="$r/etc/chrony/sources.d/provd.sources"
+[ -f "$conf" ] || { echo "chrony is not installed" >&2; exit 1; }
+sed 's/^pool /# &/' "$conf" >"$conf.provd-new" && put "$conf"
+mkdir -p "${sources%/*}"
+printf 'server %s iburst\\n' "$@" >"$sources.provd-new" && put "$sources"
+[ -z "$changed" ] || { systemctl restart chrony && echo "$*"; }
+"""
+
+DNS = """\
+conf="$r/etc/resolv.conf"
+{
+    grep -v '^nameserver' "$conf"
+    printf 'nameserver %s\\n' "$@"
+} >"$conf.provd-new"
+put "$conf"
+[ -z "$changed" ] || echo "$*"
+"""
+
+# authorized_keys of a member is the same file on all members. authorized_keys2 belongs to this host.
+SSH_KEYS = """\
+keys="$r/root/.ssh/authorized_keys2"
+umask 077
+mkdir -p "${keys%/*}"
+{
+    [ ! -f "$keys" ] || sed '/^# Profile in provd$/,/^# End of the profile$/d' "$keys"
+    echo '# Profile in provd'
+    printf '%s\\n' "$@"
+    echo '# End of the profile'
+} >"$keys.provd-new"
+put "$keys"
+[ -z "$changed" ] || echo "$# in /root/.ssh/authorized_keys2"
+"""
+
+
+async def run_script(run: Run, script: str, *values: str, stdin: bytes = b"", limit: int = 200) -> str:
+    """Returns what it printed. Raises `ProfileFailed`."""
+    done = await run(shell(HELPERS + script, *values), stdin)
+    if done.exit_status != 0:
+        raise ProfileFailed(cause(done))
+    return one_line(done.stdout.strip(), limit)
+
+
+def cause(done: Completed) -> str:
+    """The errors of apt, or the last line."""
+    lines = [line.strip() for line in done.stderr.splitlines() if line.strip()]
+    lines = [line for line in lines if not line.startswith("dmesg(1) ")]  # mount adds this hint to its error.
+    errors = [line.removeprefix("E: ") for line in lines if line.startswith("E: ")]
+    return one_line("; ".join(errors or lines[-1:]) or f"exit status {done.exit_status}", 500).rstrip(".")

@@ -1,0 +1,267 @@
+"""What needs a person, each with one proposed action."""
+
+from collections.abc import Collection, Iterator
+from datetime import timedelta
+
+from attrs import evolve, field, frozen
+
+from provd.domain.activity import Event
+from provd.domain.alarms import Alarm
+from provd.domain.checks import Check
+from provd.domain.guests.last_guests import whereabouts
+from provd.domain.health import Contact, NodeState, Reading, Status, health_of
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.monitoring.health.nodes import NodeReport
+
+REPLACE_DISK = "Replace the failed disk before another one fails."
+
+
+@frozen(kw_only=True)
+class Action:
+    label: str
+    href: str
+    """The page of the dashboard."""
+    command: str
+    advice: str = ""
+
+    @property
+    def in_words(self) -> str:
+        """For a message, which has no button."""
+        return f"{self.advice} {self.label.rstrip('…')}: `{self.command}`.".lstrip()
+
+
+@frozen(kw_only=True)
+class Concern:
+    name: str
+    """Stable, for programs: `offline`, `degraded`."""
+    message: str
+    action: Action
+    host: Host | None = None
+    report: NodeReport | None = None
+    is_urgent: bool = False
+    check: Check | None = None
+    """If it comes from one, with its own advice."""
+    subject: str = field()
+    """Tells concerns of one name apart. It is the name of the host by default."""
+    facts: frozenset[str] = frozenset()
+    """Stable words for what is wrong, without ages or error texts. A new one means that it is worse."""
+    can_accept: bool = False
+    """The owner may decide to live with it."""
+    event: Event | None = Event.CONCERN_BEGAN
+    """Notifies its beginning. None: whoever has noticed it notifies it."""
+    grace: timedelta = timedelta(minutes=5)
+    """It is shown at once, and notified when it has lasted this long."""
+    grace_if_worse: timedelta | None = None
+    """None: the same."""
+
+    @subject.default
+    def _hostname(self) -> str:
+        return self.host.hostname if self.host is not None else ""
+
+    @property
+    def id(self) -> str:
+        return f"{self.name}:{self.subject}" if self.subject else self.name
+
+    @property
+    def remedy(self) -> str:
+        return self.check.advice if self.check is not None and self.check.advice else self.action.in_words
+
+
+@frozen(kw_only=True)
+class Unseen:
+    """provd cannot tell now whether a concern exists. It is not shown, and neither begins nor ends."""
+
+    name: str | None
+    """None: all concerns."""
+    subject: str | None = None
+    """None: all concerns of this name."""
+    fact: str | None = None
+    """Only a concern that was notified with this fact."""
+
+    def hides(self, alarm: Alarm) -> bool:
+        is_meant = self.name in (None, alarm.name) and self.subject in (None, alarm.subject)
+        return is_meant and (self.fact is None or self.fact in alarm.facts)
+
+
+Finding = Concern | Unseen
+
+
+CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")
+CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor")
+
+
+def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
+    """`command` follows `provd host`."""
+    return Action(
+        label=label,
+        href=f"/hosts/{host.id}{part}",
+        command=f"provd host {command} {host.hostname}",
+        advice=advice,
+    )
+
+
+def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False, warning: str = "") -> Action:
+    """Return the next step for a node that is not online. A `warning` replaces the advice to start it."""
+    action = _next_step(host, reading, was_rescued=was_rescued, may_start=not warning)
+    return evolve(action, advice=f"{warning} {action.advice}".strip())
+
+
+def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_start: bool) -> Action:
+    contact = reading.contact
+    if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
+        return CHECK_CLUSTER
+    name = host.hostname
+    if contact is Contact.UNLISTED:
+        advice = "If no machine will take its place, remove the host instead, with its saved settings."
+    elif reading.is_locked_out:
+        advice = f"The old system of {name} is locked out of the cluster. Finish its replacement."
+    elif contact is not Contact.OFFLINE or not any(one.is_down for one in reading.guests):
+        advice = (
+            f"Start {name}, or replace it if it is dead." if may_start else f"Replace {name} if it is dead."
+        )
+        if was_rescued and contact is Contact.OFFLINE:
+            advice = f"The rescue is done. Fix or replace {name}."
+    elif was_rescued:
+        why = f"`provd host rescue {name} --dry-run` shows what the remaining guests need."
+        advice = f"{why} Keep the disks of {name} when you fix or replace it."
+        # Those disks may have the only copy of a guest, so the button does not open the dialog that erases.
+        return on_page(host, "Bring the node back", "replace", "#outage", advice)
+    else:
+        start = f"Start {name}. If it" if may_start else f"If {name}"
+        return _rescue(host, f"{start} is dead, rescue its guests now, and replace it later.")
+    return on_page(host, "Replace…", "replace", "#replace", advice)
+
+
+def _rescue(host: Host, advice: str) -> Action:
+    return on_page(host, "Rescue its guests…", "rescue", "#rescue", advice)
+
+
+def with_guests(message: str, reading: Reading) -> str:
+    """A node that is only cut off, or that provd cannot see, may still run its guests."""
+    is_offline = reading.contact is Contact.OFFLINE
+    return f"{message} {whereabouts(reading.guests)}".rstrip() if is_offline else message
+
+
+def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
+    """A rescue can lower the votes if only those of one dead node are missing."""
+    away = [one for one in reports if one.reading.contact is not Contact.ONLINE]
+    if len(away) != 1 or any(one.reading.qdevice for one in reports):
+        return CHECK_CLUSTER
+    [dead] = away
+    if dead.host is None or dead.reading.contact is not Contact.OFFLINE or not dead.health.is_trouble:
+        return CHECK_CLUSTER
+    if dead.reading.is_locked_out:
+        return way_back(dead.host, dead.reading, warning=dead.warning)
+    if dead.warning:
+        return _rescue(dead.host, f"{dead.warning} A rescue can give the quorum back.")
+    return _rescue(dead.host, f"Start {dead.name}. If it is dead, a rescue can give the quorum back.")
+
+
+def lacks_only_quorum(readings: Collection[Reading]) -> bool:
+    """All nodes count as online, as when corosync has stopped on the only one."""
+    return bool(readings) and all(one.contact is Contact.ONLINE and not one.quorate for one in readings)
+
+
+def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    """The failure of an operation explains more than the absence of its node, so that one is left out."""
+    troubled = [one for one in map(_despite_maintenance, reports) if one.health.is_trouble]
+    # Worse trouble can take the place of this concern.
+    yield from (Unseen(name=Status.UNKNOWN, subject=one.name) for one in reports if one.reading.pools_error)
+    for contact in (Contact.SILENT, Contact.UNKNOWN):
+        if len(alike := [one for one in troubled if one.reading.contact is contact]) > 1:
+            yield _of_all(alike)
+            troubled = [one for one in troubled if one not in alike]
+    for report in troubled:
+        if report.host is None or report.host.state is not State.FAILED:
+            yield _of_node(report)
+    yield from _of_outdated_moves(reports)
+    away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
+    readings = [one.reading for one in reports]
+    misses_votes = any(not one.quorate for one in readings) and away & {Status.OFFLINE, Status.MAINTENANCE}
+    has_old_list = any(
+        one.contact is Contact.UNKNOWN and not (one.quorate or one.expected) for one in readings
+    )
+    if misses_votes or has_old_list or lacks_only_quorum(readings):
+        message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
+        if has_old_list:
+            message = "No node that provd reaches has quorum, so no guest can start on those."
+        # The notification of the last missing node says so, unless a maintenance has taken the last vote.
+        is_told = any(one.announced for one in readings) and Status.MAINTENANCE not in away
+        event = None if is_told else Event.CONCERN_BEGAN
+        action = _way_to_quorum(reports)
+        yield Concern(name="quorum", message=message, action=action, is_urgent=True, event=event)
+    elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
+        yield Unseen(name="quorum")
+
+
+def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    for report in reports:
+        if report.host is None or not report.has_outdated_move:
+            continue
+        if report.reading.contact is not Contact.ONLINE:  # Its absence is the concern then.
+            yield Unseen(name="outdated_move", subject=report.name)
+            continue
+        action = on_page(report.host, "Go back to the old disk", "move")
+        yield Concern(
+            name="outdated_move",
+            message=f"{report.name} runs again, so its prepared move is outdated.",
+            action=evolve(action, command=f"{action.command} --back"),
+            host=report.host,
+        )
+
+
+def _despite_maintenance(report: NodeReport) -> NodeReport:
+    """A maintenance explains that a node is off, but no trouble with its pools."""
+    if report.health.status is Status.MAINTENANCE and report.reading.contact is Contact.ONLINE:
+        return evolve(report, health=health_of(NodeState(name=report.name, reading=report.reading)))
+    return report
+
+
+def outdated(reason: str) -> Concern:
+    message = f"provd still watches the nodes, but cannot save what it sees: {reason}."
+    return Concern(name="outdated", message=message, action=CHECK_PROVD, is_urgent=True)
+
+
+def _of_node(report: NodeReport) -> Concern:
+    host, reading, status = report.host, report.reading, report.health.status
+    if reading.contact is not Contact.ONLINE:
+        action = way_back(host, reading, was_rescued=report.was_rescued, warning=report.warning)
+    elif status is Status.DEGRADED and host is not None:
+        action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
+    else:
+        action = CHECK_CLUSTER
+    # The watch notifies a node that is missing or degraded.
+    is_unread = reading.contact is Contact.ONLINE and status is Status.UNKNOWN
+    is_removed = reading.contact is Contact.UNLISTED and reading.announced is None
+    return Concern(
+        name=status,
+        subject=report.name,
+        can_accept=is_unread,
+        event=Event.CONCERN_BEGAN if is_unread or is_removed else None,
+        grace=timedelta(hours=1),
+        message=with_guests(report.health.message, reading),
+        action=action,
+        host=host,
+        report=report,
+        is_urgent=status is not Status.UNKNOWN,
+    )
+
+
+def _of_all(reports: Collection[NodeReport]) -> Concern:
+    """The node that was saved last has the newest configuration of the cluster."""
+    first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
+    warning = " ".join(one.warning for one in reports if one.warning)
+    action = way_back(first.host, first.reading, warning=warning)
+    if first.reading.contact is Contact.UNKNOWN:
+        message = f"provd cannot check the nodes: {first.reading.refusal}."
+        return Concern(name=Status.UNKNOWN, message=message, action=action, report=first, event=None)
+    return Concern(
+        name=Status.OFFLINE,
+        message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
+        action=action,
+        host=first.host,
+        report=first,
+        event=None,
+        is_urgent=True,
+    )

@@ -1,0 +1,13 @@
+"""A clock that the cluster contradicts holds back installations and scheduled updates."""
+
+from collections.abc import Iterator
+
+from provd.domain.checks import Check, Result
+from provd.monitoring.health.alerts import CHECK_PROVD, Concern, Finding, Unseen
+
+
+def of_clock(check: Check, *, is_compared: bool) -> Iterator[Finding]:
+    if not is_compared:
+        yield Unseen(name="clock")
+    elif check.result is Result.BLOCKED:
+        yield Concern(name="clock", message=check.message, action=CHECK_PROVD, check=check)

@@ -1,0 +1,76 @@
+"""Keeps the list of guests current while somebody has the Overview open. Nothing is decided on it."""
+
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+import trio
+from attrs import define, field, frozen
+
+from provd.cluster import monitor
+from provd.cluster.monitor import ClusterMonitor
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.read.survey import read_guests
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+
+EVERY = 10.0
+"""Seconds. The nodes publish the state of their guests this often."""
+READ_SECONDS = 20.0
+CURRENT_FOR = timedelta(seconds=monitor.EVERY + monitor.SURVEY_SECONDS)
+
+
+@frozen
+class Listing:
+    at: datetime
+    guests: tuple[Guest, ...]
+
+    def is_current(self, at: datetime) -> bool:
+        return abs(at - self.at) <= CURRENT_FOR
+
+
+@define(eq=False)
+class GuestList:
+    fleet: Fleet
+    connection: ClusterConnection
+    monitor: ClusterMonitor
+    _read: Listing | None = field(init=False, default=None)
+    _wanted: trio.Event = field(init=False, factory=trio.Event)
+
+    @property
+    def latest(self) -> Listing | None:
+        """Its own, or that of the last survey."""
+        found = [self._read] if self._read is not None and self.monitor.can_check else []
+        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        if survey is not None and survey.guests is not None:
+            found.append(Listing(survey.at, survey.guests))
+        at = now()
+        return min(found, key=lambda one: abs(at - one.at), default=None)
+
+    def want(self) -> None:
+        """Ask for a new list, without waiting for it."""
+        self._wanted.set()
+
+    async def serve(self) -> None:
+        while True:
+            await self._wanted.wait()
+            self._wanted = trio.Event()
+            await self.read()
+            await trio.sleep(EVERY)
+
+    async def read(self) -> None:
+        """After a failure, the last list stays and grows old. The watch of the nodes reports the cause."""
+        if not self.monitor.can_check:
+            return
+        with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
+            reached = await self.connection.reach()
+            if reached.status.quorate:
+                before = self.latest
+                self._read = Listing(now(), await read_guests(reached.member))
+                if (
+                    before is None
+                    or not before.is_current(now())
+                    or set(before.guests) != set(self._read.guests)
+                ):
+                    self.fleet.page_signal.notify()

@@ -1,0 +1,71 @@
+"""Joins the looks at the nodes to spans of time, for the timeline."""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from datetime import datetime, timedelta
+from functools import partial
+
+from attrs import evolve
+
+from provd.domain.errors import StoreError
+from provd.domain.health import Contact, Reading
+from provd.store.database import Store
+from provd.store.monitoring import node_history
+from provd.store.monitoring.node_history import Presence, Span
+
+LONGEST_PAUSE = timedelta(minutes=3)
+"""Of a longer time between two looks, provd knows nothing."""
+SAVE_EVERY = timedelta(minutes=15)
+"""Each write is an fsync. After a restart, the time that was not saved counts as not watched."""
+
+
+class NodeHistory:
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self._open: dict[str, Span] = {}
+        self._unsaved: dict[tuple[str, datetime], Span] = {}
+        self._looked_at: datetime | None = None
+        self._saved_at: datetime | None = None
+
+    def is_watching(self, at: datetime) -> bool:
+        """Otherwise the stored health of the nodes is old, as after a start of provd."""
+        return self._looked_at is not None and timedelta() <= at - self._looked_at <= LONGEST_PAUSE
+
+    def after(self, start: datetime) -> list[Span]:
+        """The oldest comes first."""
+        saved = {(one.name, one.since): one for one in self._store.read_cached(node_history.after, start)}
+        found = (one for one in (saved | self._unsaved).values() if one.until > start)
+        return sorted(found, key=lambda one: one.since)
+
+    def note(self, readings: Mapping[str, Reading], at: datetime) -> None:
+        at = at.replace(microsecond=at.microsecond // 1000 * 1000)  # The database keeps milliseconds.
+        before = self._open if self.is_watching(at) else {}
+        self._open, self._looked_at = {}, at
+        for name, reading in readings.items():
+            if (presence := _presence(reading)) is None:
+                continue
+            if (span := before.get(name)) is not None:
+                span = self._unsaved[name, span.since] = evolve(span, until=at)
+            if span is None or span.presence is not presence:
+                span = self._unsaved[name, at] = Span(name, at, at, presence)
+                self._saved_at = None
+            self._open[name] = span
+
+    async def save_if_due(self, at: datetime) -> None:
+        """What cannot be written stays in memory until the next time."""
+        if not self._unsaved or (self._saved_at is not None and abs(at - self._saved_at) < SAVE_EVERY):
+            return
+        spans, self._saved_at = list(self._unsaved.values()), at
+        with suppress(StoreError):
+            await self._store.write(partial(node_history.put, spans=spans))
+            self._unsaved = {key: one for key, one in self._unsaved.items() if one not in spans}
+
+
+def _presence(reading: Reading) -> Presence | None:
+    if reading.contact is Contact.ONLINE:
+        return Presence.ONLINE
+    if reading.expected:
+        return Presence.AWAY
+    if reading.contact is Contact.SILENT:
+        return Presence.SILENT
+    return None if reading.contact in (Contact.UNKNOWN, Contact.UNLISTED) else Presence.OUTAGE

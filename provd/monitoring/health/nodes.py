@@ -1,0 +1,134 @@
+"""Gathers from the database what decides about the health of each node."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from attrs import evolve, frozen
+
+from provd.cluster.ok_to_stop.unavailable import Away
+from provd.domain.guests.guest_progress import GuestStage
+from provd.domain.health import Contact, Health, NodeState, Reading, health_of
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import SETTLED, State
+from provd.domain.operations import Kind
+from provd.domain.updates.packages import UpdateReport, Updates
+from provd.domain.updates.support import Support, ended_support
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.cluster import maintenance
+from provd.store.database import Db, now
+from provd.store.guests import guest_progress
+from provd.store.host_os import config_backup
+from provd.store.monitoring import node_readings
+from provd.store.recovery import move as moves
+from provd.store.recovery import replace
+from provd.store.updates import pending as updates
+
+_FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
+
+
+@frozen(kw_only=True)
+class NodeReport:
+    name: str
+    host: Host | None
+    """None: the node is not a host of provd."""
+    reading: Reading
+    health: Health
+    pending_updates: int | None = None
+    """None: unknown."""
+    updates: UpdateReport | None = None
+    ended_support: Support | None = None
+    needs_restart: bool = False
+    """Now, or after those updates."""
+    pinned_kernel: str | None = None
+    """Only if it holds a newer one back."""
+    saved_at: datetime | None = None
+    """When its saved settings were last known to be current."""
+    has_outdated_move: bool = False
+    was_rescued: bool = False
+    """Since it went offline, a rescue has brought up each guest for which it had a target."""
+    warning: str = ""
+    """Why it must not be started now, and what to do first."""
+
+
+def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:
+    """Without the nodes that have left the cluster for good."""
+    if not readings:
+        return {}
+    by_name = {host.hostname: host for host in hosts.everyone(db) if host.hostname in readings}
+    active, away = {one.host_id: one for one in operations.active(db)}, Away.read(db)
+    changing = {name.lower() for name in away.changing}
+    emptied = away.emptied_by_operator([name for name, one in readings.items() if one.ha_maintenance])
+    found = {}
+    for name, reading in readings.items():
+        host = by_name.get(name)
+        if reading.contact is Contact.UNLISTED and (host is None or _was_erased(db, host)):
+            continue
+        operation = active.get(host.id) if host is not None else None
+        is_taken = host is not None and host.state not in SETTLED
+        is_given_up = operation is not None and operation.kind in _FOR_A_NODE_THAT_IS_OFF
+        is_locked_out = (
+            host is not None
+            and reading.contact is not Contact.ONLINE
+            and replace.LOCKED_OUT in unfinished_steps.steps(db, host.id)
+        )
+        # A node that has run since its move was prepared has started its guests again.
+        is_missed = (
+            host is not None and reading.contact is not Contact.ONLINE and _has_outdated_move(db, host)
+        )
+        state = NodeState(
+            name=name,
+            reading=evolve(reading, is_locked_out=is_locked_out),
+            operation=operation,
+            may_go_down=name in changing or is_taken or is_given_up,
+            in_maintenance=name in emptied and not is_missed,
+            is_moving=name in emptied and host is not None and maintenance.waits_for_hardware(db, host.id),
+        )
+        found[name] = state, host
+    return found
+
+
+def _has_outdated_move(db: Db, host: Host) -> bool:
+    move = moves.of(db, host.id)
+    return move is not None and move.has_run_again and maintenance.waits_for_hardware(db, host.id)
+
+
+def _was_erased(db: Db, host: Host) -> bool:
+    return host.state is State.REGISTERED and operations.last_kind(db, host.id) is Kind.WIPE
+
+
+def reports(db: Db, unsaved: Mapping[str, Reading] | None = None) -> Mapping[str, NodeReport]:
+    """By name. Cheap enough for each change of the database."""
+    found = states(db, node_readings.everyone(db) if unsaved is None else unsaved)
+    return {name: _report(db, state, host) for name, (state, host) in found.items()}
+
+
+def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
+    name, health = state.name, health_of(state)
+    ended = ended_support(state.reading.release, now())
+    if host is None:
+        return NodeReport(name=name, host=None, reading=state.reading, health=health, ended_support=ended)
+    last = updates.report_of(db, host.id)
+    pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
+    readable = [at for at, one in config_backup.dated_history(db, host.id) if not one.damaged]
+    return NodeReport(
+        name=name,
+        host=host,
+        reading=state.reading,
+        health=health,
+        pending_updates=pending.count if pending is not None else None,
+        updates=last,
+        ended_support=ended,
+        needs_restart=pending is not None and bool(pending.restart_expected),
+        pinned_kernel=pending.next_kernel if pending is not None and pending.pin else None,
+        saved_at=max(readable, default=None),
+        has_outdated_move=_has_outdated_move(db, host),
+        was_rescued=_was_rescued(db, host, state.reading.away_since),
+    )
+
+
+def _was_rescued(db: Db, host: Host, away_since: datetime | None) -> bool:
+    if away_since is None or operations.last_kind(db, host.id) is not Kind.GUESTS:
+        return False
+    [last] = operations.latest(db, 1, host_id=host.id)
+    planned = {one.stage for one in guest_progress.of(db, last.id) if one.node}
+    return last.finished_at is not None and last.finished_at >= away_since and planned == {GuestStage.DONE}

@@ -1,0 +1,33 @@
+"""Reads which pools and RAIDs of a node have lost a disk."""
+
+from importlib.resources import files
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+COMMAND = shell(
+    FUNCTIONS + "".join((files(__package__) / one).read_text() for one in ("qdevice.sh", "pools.sh"))
+)
+"""It also prints the vote of the QDevice, which saves a login."""
+
+_NOUNS = {"zfs": "the ZFS pool", "md": "the RAID", "btrfs": "the btrfs file system"}
+
+
+def has_any(done: Completed) -> bool:
+    return "pool" in done.stdout.splitlines()
+
+
+def parse_degraded(done: Completed) -> tuple[str, ...]:
+    """Raises `ClusterFailed` for an incomplete reply. A login script can print other lines."""
+    lines = done.stdout.splitlines()
+    if done.exit_status != 0 or "end" not in lines:
+        raise ClusterFailed(one_line(done.stderr.strip()) or "the reply is incomplete")
+    rows = (row for line in lines if len(row := line.split(" ", 2)) == 3 and row[0] in _NOUNS)
+    found = (
+        one_line(f"{_NOUNS[kind]} {name} is {state.lower() or 'in an unknown state'}")
+        for kind, state, name in rows
+    )
+    return tuple(dict.fromkeys(found))

@@ -1,0 +1,62 @@
+"""Whether each node has the vote of the QDevice. The API shows only one node, and no stopped service."""
+
+from collections.abc import Collection, Iterator
+from datetime import timedelta
+
+from attrs import evolve
+
+from provd.cluster.health import missing_vote
+from provd.domain.cluster.cluster import Survey
+from provd.domain.health import AT_WORK, Contact, QDevice, Vote, lost_votes
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.apt.replies import named_facts
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Finding, Unseen
+from provd.monitoring.health.nodes import NodeReport
+from provd.system.ssh import Completed
+
+GRACE, GRACE_AT_WORK = timedelta(minutes=12), timedelta(hours=1)
+"""It takes two readings, because the server may restart. As a guest, it can be off with its node."""
+
+
+def parse_qdevice(done: Completed) -> QDevice | None:
+    """From what qdevice.sh prints. None: the cluster has none."""
+    found = named_facts(done)
+    if not (votes := "".join(found["qdevice_votes"])):
+        return None
+    match "".join(found["qdevice_flags"]).split(","):
+        case [""]:
+            vote = Vote.UNKNOWN
+        case ["A", "V", *_]:
+            vote = Vote.CAST
+        case ["A" | "NA", "NV", *_]:
+            vote = Vote.WITHHELD
+        case _:
+            vote = Vote.STOPPED
+    server = one_line("".join(found["qdevice_server"]))
+    return QDevice(vote=vote, votes=int(votes) if votes.isdecimal() else 1, server=server)
+
+
+def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterator[Finding]:
+    """The survey stands in if provd cannot read any node over SSH."""
+    idle = {one.name: one.reading for one in reports if one.health.status not in AT_WORK}
+    online = {name: one for name, one in idle.items() if one.contact is Contact.ONLINE}
+    seen = {name: one for name, one in online.items() if one.pools_at and not one.pools_error}
+    lost, cluster = lost_votes(seen), survey.cluster if survey is not None else None
+    if not seen and cluster is not None and not cluster.qdevice_online:
+        lost = dict.fromkeys(online, QDevice(vote=Vote.WITHHELD))
+    votes = {one.reading.qdevice.vote for one in reports if one.reading.qdevice is not None}
+    is_connected = cluster is not None and cluster.qdevice_votes > 0 and cluster.qdevice_online
+    if lost:
+        check = missing_vote(lost)
+        is_everywhere = lost.keys() >= seen.keys()
+        yield Concern(
+            name="qdevice",
+            message=check.message,
+            action=evolve(CHECK_CLUSTER, advice=check.advice),
+            # A node that comes back to a dead QDevice makes nothing worse.
+            facts=frozenset(one.name for one in reports if is_everywhere or one.name in lost),
+            can_accept=True,
+            grace=GRACE if len(idle) == len(reports) else GRACE_AT_WORK,
+        )
+    elif votes & {Vote.STOPPED, Vote.UNKNOWN} or (reports and not seen and not is_connected):
+        yield Unseen(name="qdevice")

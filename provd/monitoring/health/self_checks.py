@@ -1,0 +1,44 @@
+"""The duties by which provd finds out whether it can still work."""
+
+from datetime import timedelta
+from functools import partial
+
+import trio
+
+from provd.domain.background_jobs import Duty
+from provd.store.background_jobs.registry import Assignment
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+
+THREADS = Duty(
+    name="threads",
+    done="had a free thread for SSH and notifications",
+    every=timedelta(minutes=2),
+    deadline=timedelta(minutes=1),
+    overdue_after=timedelta(minutes=5),
+    catch_up=timedelta(minutes=5),
+    is_vital=True,
+    advice="Look for a disk or a mount that hangs on its machine, and restart provd.",
+)
+TASKS = Duty(
+    name="tasks",
+    done="run all its background tasks without errors",
+    every=timedelta(minutes=10),
+    overdue_after=timedelta(days=1),
+    covered_by=("search",),
+)
+
+
+def add_duties(fleet: Fleet) -> None:
+    fleet.duties.add(Assignment(THREADS, _use_thread))
+    fleet.duties.add(Assignment(TASKS, partial(_failing_tasks, fleet)))
+
+
+async def _use_thread(_: str) -> None:
+    await trio.to_thread.run_sync(lambda: None)
+
+
+async def _failing_tasks(fleet: Fleet, _: str) -> str:
+    """This covers the servers and the other tasks that wait for events, and so have no regular success."""
+    failed = fleet.failed_tasks.items()
+    return "; ".join(f"{what}: {why}" for what, (at, why) in failed if abs(now() - at) < TASKS.every)

@@ -1,0 +1,141 @@
+"""Logs in to the nodes for what their API does not tell: pools, the vote of the QDevice, and boot disks."""
+
+from collections.abc import Awaitable, Callable, Mapping
+from datetime import timedelta
+from functools import partial
+
+import trio
+from attrs import define, evolve, field
+
+from provd.domain.background_jobs import Duty, Record
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.health import Reading
+from provd.monitoring.health import boot_disks, pools, qdevice
+from provd.monitoring.health.alerts import CHECK_CLUSTER
+from provd.proxmox.admin import ClusterAdmin
+from provd.store.background_jobs.deferrals import node_excuse
+from provd.store.background_jobs.registry import Assignment
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+
+READ_SECONDS = 30.0
+PAUSE_SECONDS = 20.0
+"""A new node is read within this time."""
+AT_ONCE = 4
+
+POOLS = Duty(
+    name="pools",
+    done="read the pools of {subject}",
+    every=timedelta(minutes=10),
+    overdue_after=timedelta(hours=1),
+    of_nodes=True,
+    covered_by=("unknown",),
+    advice="Make sure that provd can log in there.",
+    label=CHECK_CLUSTER.label,
+    command=CHECK_CLUSTER.command,
+    href=CHECK_CLUSTER.href,
+)
+# It is rarer, because it mounts the boot partitions.
+BOOT_CHECK = evolve(
+    POOLS,
+    name="boot_check",
+    done="learned which disks can boot {subject}",
+    every=timedelta(hours=6),
+    retry=timedelta(hours=1),
+    overdue_after=timedelta(days=1),
+    advice="Make sure that `lsblk` works there, and with ZFS also `zpool list -v`.",
+)
+
+Update = Callable[[Reading], Reading]
+
+
+@define(eq=False)
+class NodeVisits:
+    fleet: Fleet
+    admin: ClusterAdmin
+    readings: Callable[[], Mapping[str, Reading]]
+    keep: Callable[[str, Update], Awaitable[None]]
+    """Changes the reading of a node."""
+    on_new_votes: Callable[[], None]
+    _outdated: set[str] = field(init=False, factory=set)
+    """The vote of another node has changed since these were read, so theirs has probably changed too."""
+
+    def __attrs_post_init__(self) -> None:
+        add, excuse = self.fleet.duties.add, partial(node_excuse, self.fleet.store)
+        add(Assignment(POOLS, self._read_pools, self._nodes, excuse, self._wants_pools, pause=PAUSE_SECONDS))
+        add(Assignment(BOOT_CHECK, self._read_boot, self._with_pools, self._boot_excuse, self._wants_boot))
+
+    async def read_all(self) -> None:
+        """Of the online nodes on which no operation runs."""
+        limit, duties = trio.CapacityLimiter(AT_ONCE), self.fleet.duties
+
+        async def read(name: str) -> None:
+            async with limit:
+                if not node_excuse(self.fleet.store, name):
+                    await duties.report(POOLS, name, error=await self._read_pools(name))
+                if name in self._with_pools() and not self._boot_excuse(name):
+                    await duties.report(BOOT_CHECK, name, error=await self._read_boot(name))
+
+        async with trio.open_nursery() as nursery:
+            for name in self._nodes():
+                nursery.start_soon(read, name)
+
+    def _nodes(self) -> Mapping[str, Reading]:
+        return self.readings() if self.admin.key is not None else {}
+
+    def _last(self, name: str) -> Reading:
+        return self._nodes().get(name, Reading())
+
+    def _with_pools(self) -> list[str]:
+        return [name for name, one in self._nodes().items() if one.has_pools]
+
+    def _wants_pools(self, name: str, record: Record) -> bool:
+        return name in self._outdated or (self._last(name).pools_at is None and not record.failures)
+
+    def _wants_boot(self, name: str, record: Record) -> bool:
+        is_old = now() - (record.tried_at or record.owed_since) >= boot_disks.AGAIN
+        return is_old and self._last(name).boot_gap is not None
+
+    def _boot_excuse(self, name: str) -> str:
+        """zpool can hang together with a pool."""
+        if self._last(name).degraded or self._last(name).pools_error:
+            return "its pools are not well"
+        return node_excuse(self.fleet.store, name)
+
+    async def _read_pools(self, name: str) -> str:
+        """Returns why it has failed. A single failure does not change the health of the node."""
+        self._outdated.discard(name)
+        try:
+            done = await self.admin.ask(name, pools.COMMAND, seconds=READ_SECONDS)
+            degraded, vote = pools.parse_degraded(done), qdevice.parse_qdevice(done)
+        except (ClusterFailed, SshFailed) as exc:
+            reason, record = str(exc), self.fleet.duties.record(POOLS, name)
+            if record is not None and record.failures and not node_excuse(self.fleet.store, name):
+                await self.keep(name, lambda old: evolve(old, pools_error=reason))
+            return reason
+        before, has_pools = self._last(name), pools.has_any(done)
+        await self.keep(
+            name,
+            lambda old: evolve(
+                old,
+                degraded=degraded,
+                has_pools=has_pools,
+                pools_at=now(),
+                pools_error="",
+                qdevice=vote,
+                boot_gap=old.boot_gap if has_pools else None,
+            ),
+        )
+        if vote != before.qdevice:
+            self._outdated = {other for other, one in self._nodes().items() if one.qdevice != vote}
+            self.on_new_votes()
+        return ""
+
+    async def _read_boot(self, name: str) -> str:
+        try:
+            done = await self.admin.ask(name, boot_disks.COMMAND, seconds=READ_SECONDS)
+            gap = boot_disks.parse_boot_gap(done)
+        except (ClusterFailed, SshFailed) as exc:
+            return str(exc)
+        await self.keep(name, lambda old: evolve(old, boot_gap=gap))
+        return ""

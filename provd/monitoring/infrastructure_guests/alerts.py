@@ -1,0 +1,25 @@
+"""Warns of a server whose backups can only be read while it runs."""
+
+from collections.abc import Iterator
+
+from attrs import evolve
+
+from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.text.wording import listed
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+
+
+def of_servers(record: Servers) -> Iterator[Concern]:
+    for guest in record.locked_in:
+        advice = (
+            f"Add a backup job that saves guest {guest.vmid} to a storage that needs neither a guest nor "
+            "its node, and run it once."
+        )
+        yield Concern(
+            name="own_backup",
+            subject=str(guest.vmid),
+            message=f"provd finds backups of guest {guest.label} only on {listed(sorted(guest.backups_on))}. "
+            "If its node dies, they cannot be read before that guest runs again.",
+            action=evolve(CHECK_CLUSTER, href="/cluster#servers", advice=advice),
+            can_accept=True,
+        )

@@ -1,0 +1,86 @@
+"""The owner's word on which guests are servers."""
+
+from collections.abc import Callable
+
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.cluster.cluster import Survey
+from provd.domain.errors import Invalid, NotFound
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, Candidate, Correction, Role, Servers, literal
+from provd.proxmox.read import services
+from provd.store.guests import infrastructure_guests, known_guests
+from provd.store.host_changes import Change, Fleet
+
+
+@frozen(kw_only=True)
+class CorrectionRequest:
+    role: Role
+    denied: bool = False
+    """The guest does not have this role, whatever provd finds."""
+    storage: str = ""
+    """The ID of a storage that it serves."""
+    address: str = ""
+    """The IP address at which the nodes reach it."""
+
+
+async def correct(
+    fleet: Fleet, survey: Survey | None, vmid: int, request: CorrectionRequest, by: str
+) -> None:
+    """It needs no running node. Raises `Invalid` and `NotFound`."""
+    new = _parse(vmid, request, survey)
+    listed = (*fleet.store.read(known_guests.everyone), *(survey.guests or () if survey is not None else ()))
+    names = {one.vmid: one.name for one in listed}
+
+    def edit(record: Servers) -> Servers:
+        if vmid not in record.candidates:
+            if vmid not in names:
+                raise NotFound(f"provd knows no guest {vmid}. If it is new, run `provd cluster check`")
+            record = record.seeing([Candidate(vmid=vmid, name=names[vmid])])
+        kept = [
+            one
+            for one in record.corrections
+            if (one.vmid, one.role) != (vmid, new.role) or (one != new and one.is_denied == new.is_denied)
+        ]
+        return evolve(record, corrections=(*kept, new))
+
+    await _change(
+        fleet, edit, f"{by} says that guest {vmid} is {'no' if new.is_denied else 'a'} {new.role.noun}"
+    )
+
+
+async def reset(fleet: Fleet, vmid: int, by: str) -> None:
+    """Raises `NotFound`."""
+
+    def edit(record: Servers) -> Servers:
+        if (kept := tuple(one for one in record.corrections if one.vmid != vmid)) == record.corrections:
+            raise NotFound(f"guest {vmid} has no correction. See `provd cluster servers`")
+        return evolve(record, corrections=kept)
+
+    await _change(fleet, edit, f"{by} removed the corrections of what guest {vmid} serves")
+
+
+def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Correction:
+    role, storage, address = request.role, request.storage.strip(), literal(request.address.strip())
+    if request.address and not address:
+        raise Invalid("must be an IP address, like 192.168.1.53", "address")
+    if request.denied and (storage or address):
+        raise Invalid("is about the whole role, so leave out storage and address", "denied")
+    if storage and role not in HOLD_DATA:
+        raise Invalid(f"a {role.noun} serves no storage", "storage")
+    if role in HOLD_DATA and not (request.denied or storage or address):
+        raise Invalid("name the storage that it serves, or give its address", "storage")
+    if storage and survey is not None and survey.storages is not None:
+        every = {one.id: one for one in survey.storages}
+        if storage not in every:
+            raise Invalid(f"must be one of {', '.join(sorted(every))}", "storage")
+        role = services.of_storage(every[storage], every).role or role  # Its type decides.
+    return Correction(vmid=vmid, role=role, is_denied=request.denied, storage=storage, address=address)
+
+
+async def _change(fleet: Fleet, edit: Callable[[Servers], Servers], message: str) -> None:
+    def write(change: Change) -> None:
+        infrastructure_guests.put(change.db, edit(infrastructure_guests.get(change.db)))
+        change.note(NewActivity(event=Event.CLUSTER_SERVERS_CHANGED, message=message))
+
+    await fleet.change(write)

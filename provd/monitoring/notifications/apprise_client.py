@@ -1,0 +1,63 @@
+"""Sends messages to people through apprise, which knows ntfy, Gotify, Telegram, mail and many others."""
+
+import json
+import re
+import subprocess
+import sys
+from pathlib import Path
+from urllib.parse import unquote, urlsplit
+
+import trio
+
+from provd.domain.errors import NotificationFailed
+from provd.domain.text.secrets import Secret, without
+from provd.domain.text.untrusted_json import one_line
+from provd.monitoring.notifications.messages import Message
+
+PROGRAM = Path(__file__).with_name("apprise_process.py")
+SHORTEST_SECRET = 4
+MOST_LINES = 3
+"""Of apprise's errors. The last ones say most."""
+
+_at_once = trio.CapacityLimiter(2)
+"""Each process needs 60 MB."""
+
+
+async def send(url: Secret, message: Message) -> None:
+    """Raises `NotificationFailed`. If cancelled, the message may have been sent."""
+    document = {
+        "url": url.reveal(),
+        "title": message.title,
+        "body": message.text,
+        "notify_type": message.kind,
+        "body_format": "text",  # messages quote machines, and some services interpret markup
+    }
+    async with _at_once:
+        try:
+            done = await trio.run_process(
+                [sys.executable, "-I", str(PROGRAM)],
+                stdin=json.dumps(document).encode(),
+                capture_stdout=True,
+                stderr=subprocess.STDOUT,
+                check=False,
+            )
+        except OSError as exc:  # no memory, or Python is being updated
+            raise NotificationFailed(f"apprise cannot be started: {exc}") from exc
+    if done.returncode:
+        text = "; ".join(done.stdout.decode(errors="replace").splitlines()[-MOST_LINES:])
+        raise NotificationFailed(
+            one_line(hide(url, text), 300).rstrip(".") or f"exit status {done.returncode}"
+        )
+
+
+def hide(url: Secret, text: str) -> str:
+    """Replace all parts of an apprise URL by ***, except for the domain of a server."""
+    try:
+        server = urlsplit(url.reveal()).hostname or ""
+    except ValueError:  # apprise rejects it, too
+        server = ""
+    parts = set(re.split(r"[/?&=@:,]+", url.reveal().partition("://")[2])) - {server if "." in server else ""}
+    for part in sorted(parts | {unquote(part) for part in parts}, key=len, reverse=True):
+        if len(part) >= SHORTEST_SECRET:
+            text = without(Secret(part), text)
+    return text

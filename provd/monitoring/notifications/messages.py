@@ -1,0 +1,177 @@
+"""The texts of notifications: what happened to which host, what to do, and where to read more."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.domain.activity import Activity, Event
+from provd.domain.notifications import TOPICS, Topic
+from provd.domain.operations import TRAITS, Kind, Operation
+from provd.domain.text.wording import capitalized, duration
+from provd.domain.updates.rollout import ROLLED, title_of
+
+MOST_LISTED = 10
+"""Events in one message. The others are counted."""
+LONGEST_ENTRY = 300
+"""Characters of each event in a list. Telegram accepts 4096 in a message, Discord 2000."""
+
+URGENCY = (
+    Topic.IDENTITY,
+    Topic.FAILED,
+    Topic.ATTENTION,
+    Topic.HARDWARE,
+    Topic.CERTIFICATE,
+    Topic.UPDATES,
+    Topic.READY,
+)
+
+KINDS = {Topic.READY: "success", Topic.FAILED: "failure", Topic.IDENTITY: "failure", Topic.UPDATES: "info"}
+"""For the icon or colour of a message, as apprise names them. The others are warnings."""
+
+COUNTED = {
+    Topic.READY: "done",
+    Topic.FAILED: "failed",
+    Topic.ATTENTION: "waiting for you",
+    Topic.IDENTITY: "with an unexpected machine",
+    Topic.HARDWARE: "with changed hardware",
+    Topic.CERTIFICATE: "expiring",
+    Topic.UPDATES: "about pending updates",
+}
+
+CLUSTER_TITLES: Mapping[str, str] = {
+    Event.CLUSTER_SCHEDULE_NOT_STARTED: "The scheduled update did not start",
+    Event.CLUSTER_SCHEDULE_UNFINISHED: "The scheduled update is not complete",
+    Event.CLUSTER_SCHEDULE_FAILED: "The scheduled update failed",
+    Event.CLUSTER_UPDATES_PENDING: "Updates are pending",
+}
+
+NODES: Mapping[str, tuple[str, str]] = {
+    Event.NODE_OFFLINE: ("offline", "failure"),
+    Event.NODE_UNCHECKED: ("not checked", "warning"),
+    Event.NODE_BACK: ("online again", "success"),
+    Event.NODE_DEGRADED: ("degraded", "failure"),
+    Event.NODE_WHOLE: ("no longer degraded", "success"),
+}
+"""What a node is after each of these events, and the kind of its message."""
+
+CONCERNS: Mapping[str, tuple[str, str]] = {
+    Event.CONCERN_WORSE: ("worse", "warning"),
+    Event.CONCERN_ENDED: ("solved", "success"),
+}
+"""The same for a problem."""
+_STATES = {**NODES, **CONCERNS}
+
+
+@frozen(kw_only=True)
+class News:
+    """One event that a target subscribed to."""
+
+    id: int
+    """Of its activity row. 0: it has none."""
+    at: datetime
+    event: str
+    topic: Topic
+    title: str
+    text: str
+    url: str
+    line: Activity
+
+    @property
+    def kind(self) -> str:
+        return _STATES[self.event][1] if self.event in _STATES else KINDS.get(self.topic, "warning")
+
+    @property
+    def counted(self) -> str:
+        return _STATES[self.event][0] if self.event in _STATES else COUNTED[self.topic]
+
+
+@frozen(kw_only=True)
+class Message:
+    """For people."""
+
+    kind: str
+    title: str
+    text: str
+
+
+TEST = Message(
+    kind="info", title="Test notification", text="Notifications from provd arrive here. No action is needed."
+)
+
+
+def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> News:
+    topic = TOPICS[Event(line.event)]
+    name = operation.hostname if operation is not None else line.hostname
+    text = line.message
+    rolled = next((kind for kind in ROLLED if text.startswith(title_of(kind))), Kind.REBUILD)
+    match topic:
+        case _ if line.event in CLUSTER_TITLES:
+            title = CLUSTER_TITLES[line.event]
+        case _ if line.event in NODES:
+            title = f"{name or 'A node'} is {NODES[line.event][0]}"
+        case _ if line.event in CONCERNS:
+            title = f"{name or 'provd'}: a problem is {CONCERNS[line.event][0]}"
+        case Topic.ATTENTION if line.event == Event.FORECAST_WORSE:
+            title = "The recovery forecast has new gaps"
+        case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
+            title = f"{name} is back on its old kernel"
+        case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
+            title = f"The cluster was {ROLLED[rolled]}"
+        case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
+            title = capitalized(f"{title_of(rolled)} is paused")
+        case Topic.READY if operation is not None and operation.finished_at is not None:
+            title = TRAITS[operation.kind].done.format(host=name)
+            took = duration((operation.finished_at - operation.started_at).total_seconds())
+            text = f"The {operation.noun} took {took}."
+            if operation.detail:
+                title, text = f"{title}, with problems", f"{text} {capitalized(operation.detail)}"
+        case Topic.FAILED if operation is not None:
+            title, text = capitalized(f"{operation.noun} of {name} failed"), operation.detail
+        case Topic.IDENTITY:
+            title = f"{name}: another machine uses its MAC address"
+        case Topic.HARDWARE:
+            title = f"The hardware of {name} has changed"
+        case Topic.CERTIFICATE:
+            title = "A certificate expires soon"
+        case _:
+            title = f"{name or 'provd'} needs attention"
+    if operation is not None and topic is not Topic.HARDWARE:  # which the host's page shows
+        path = f"/ops/{operation.id}"
+    elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED, *CLUSTER_TITLES):
+        path = "/updates" if line.event in CLUSTER_TITLES or rolled is not Kind.REBUILD else "/cluster"
+    elif line.event.startswith(("recovery.", "forecast.")):
+        path = "/recovery"
+    elif line.event.startswith("concern."):
+        path = ""
+    else:
+        path = f"/hosts/{line.host_id}" if line.host_id is not None else ""
+    return News(
+        id=line.id,
+        at=line.at,
+        event=line.event,
+        topic=topic,
+        title=title,
+        text=text if line.event in NODES or line.concern else capitalized(text),
+        url=f"{dashboard_url}{path}",
+        line=line,
+    )
+
+
+def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message:
+    """One message for all of `news`, the most urgent first. `missed`: older ones that are only counted."""
+    urgent = sorted(news, key=lambda one: URGENCY.index(one.topic))
+    notes = [f"{missed} older notifications could not be delivered in time."] if missed else []
+    if len(urgent) == 1 and not missed:
+        [one] = urgent
+        return Message(kind=one.kind, title=one.title, text=f"{one.text}\n{one.url}")
+    listed = [f"{one.title}: {one.text}"[:LONGEST_ENTRY] for one in urgent[:MOST_LISTED]]
+    if len(urgent) > MOST_LISTED:
+        notes.insert(0, f"And {len(urgent) - MOST_LISTED} more.")
+    title = ", ".join(f"{count} {what}" for what, count in Counter(one.counted for one in urgent).items())
+    return Message(
+        kind=urgent[0].kind if urgent else "warning",
+        title=f"provd: {title or 'missed notifications'}",
+        text="\n".join([*listed, *notes, dashboard_url]),
+    )

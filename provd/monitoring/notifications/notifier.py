@@ -1,0 +1,312 @@
+"""Notifies people and programs about what happened to hosts. Nothing else ever waits for it.
+
+The activity log is the outbox. Each target reads it in a task of its own, and the database has the last row
+that was delivered. So notifications survive restarts, and an unreachable target delays only itself. A crash
+between a delivery and its commit repeats that notification.
+
+People get the first event at once. Later ones wait for `PAUSE_SECONDS` and arrive in one message, so that 30
+hosts do not cause 30 messages. Programs get each event in a request of its own.
+"""
+
+import hashlib
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from datetime import timedelta
+from functools import partial
+from pathlib import Path
+
+import trio
+from attrs import evolve, frozen
+
+from provd.config.notify import NotifyTarget
+from provd.config.provisioning import Config, read_credential
+from provd.domain.activity import Activity, Event, Level, NewActivity
+from provd.domain.background_jobs import Duty, Verdict
+from provd.domain.errors import ConfigError, Invalid, NotFound, NotificationFailed, StoreUnavailable
+from provd.domain.hosts import OperationId
+from provd.domain.notifications import ENDS, Topic
+from provd.domain.operations import Operation
+from provd.domain.text.secrets import Secret
+from provd.monitoring.notifications import apprise_client, webhook
+from provd.monitoring.notifications.messages import TEST, News, message_of, news_of
+from provd.monitoring.notifications.outbox import OLDEST, Batch, Outbox, Standing, identity
+from provd.monitoring.notifications.update_results import with_result
+from provd.store import activity, operations
+from provd.store.background import keep_running
+from provd.store.background_jobs.registry import Assignment
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import Db, now, timestamp
+from provd.store.host_changes import Change, Fleet
+from provd.store.monitoring import notifications
+from provd.store.monitoring.notifications import Progress
+from provd.store.retry import retry_delay
+from provd.system.http_client import open_client
+
+PAUSE_SECONDS = 60.0
+"""Between two messages to a person."""
+SEND_SECONDS = 60.0
+
+NOTIFY = Duty(
+    name="notify",
+    done="delivered its notifications to {subject}",
+    every=timedelta(minutes=10),
+    overdue_after=timedelta(hours=1),
+    catch_up=timedelta(minutes=20),
+    advice="Check the URL of this target, and that its service runs.",
+    label="Send a test",
+    command="provd settings test notify.{subject}",
+    href="/doctor#notifications-title",
+)
+
+
+@frozen(kw_only=True)
+class Target:
+    name: str
+    topics: frozenset[Topic]
+    url: Secret
+    """Of apprise or a webhook."""
+    key: bytes | None = None
+    """Signs the requests to a webhook. None: it is an apprise URL."""
+
+
+def read_targets(config: Config, credentials: Path | None) -> Sequence[Target]:
+    """With their secrets from files or systemd credentials. Raises `ConfigError`."""
+    return [read_target(name, section, credentials) for name, section in config.notify.items()]
+
+
+def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> Target:
+    key, credential = None, f"notify-{name}"
+    if section.webhook is None:
+        url = section.url or read_credential(section.url_file, credential, credentials)
+        if url is None:
+            raise ConfigError(
+                f"notify.{name}: url, url_file or the systemd credential {credential} is missing"
+            )
+    else:
+        url = section.webhook
+        secret = section.secret or read_credential(section.secret_file, credential, credentials)
+        if secret is None:
+            raise ConfigError(
+                f"notify.{name}: secret, secret_file or the systemd credential {credential} is missing"
+            )
+        try:
+            key = webhook.parse_key(secret)
+        except Invalid as exc:
+            raise ConfigError(f"notify.{name}: the secret {exc}") from exc
+    return Target(name=name, topics=frozenset(section.events), url=url, key=key)
+
+
+class Notifier:
+    def __init__(self, fleet: Fleet, targets: Sequence[Target], dashboard_url: str) -> None:
+        self.targets: Mapping[str, Target] = {target.name: target for target in targets}
+        self._fleet = fleet
+        self._dashboard_url = dashboard_url
+        _, self._newest = fleet.store.read(activity.bounds)
+        self._outboxes: dict[str, Outbox] = {}
+        self._is_unsaved = False
+        self.standing: Standing = tuple
+        """The layers above know the problems, and set this."""
+        self._works = ChangeSignal()
+        """A test succeeded: do not wait for the next attempt."""
+        self._replaced = ChangeSignal()
+        fleet.duties.add(Assignment(NOTIFY, subjects=lambda: self.targets))
+
+    def use(self, targets: Sequence[Target]) -> None:
+        """Replace the targets. A new one gets the problems that exist, and what happens from now on."""
+        if (by_name := {target.name: target for target in targets}) != self.targets:
+            self.targets = by_name
+            _, self._newest = self._fleet.store.read(activity.bounds)
+            self._replaced.notify()
+
+    def progress(self) -> Mapping[str, Progress]:
+        """From memory, because the database may be unavailable."""
+        known = {name: one.progress for name, one in self._outboxes.items()}
+        return known or self._fleet.store.read_cached(notifications.progress)
+
+    @property
+    def reaches_nobody(self) -> bool:
+        """Whether there are targets for alarms, and each one is overdue."""
+        standings = self._fleet.duties.standings_of(NOTIFY)
+        verdicts = {one.verdict for one in standings if Topic.ATTENTION in self.targets[one.subject].topics}
+        return verdicts == {Verdict.OVERDUE}
+
+    async def serve(self) -> None:
+        """Deliver notifications until cancelled."""
+        targets = self.targets
+        while True:
+            replaced, before, targets = self._replaced.next(), targets, self.targets
+            self._outboxes = {name: self._outbox(one, before.get(name)) for name, one in targets.items()}
+            if self.progress():
+                await self._save()
+            async with trio.open_nursery() as nursery:
+                for target in targets.values():
+                    work = partial(self._serve_target, target)
+                    nursery.start_soon(keep_running, self._fleet, f"notify.{target.name}", work)
+                await replaced.wait()
+                nursery.cancel_scope.cancel(reason="the targets changed")
+
+    async def test(self, name: str) -> None:
+        """Send a test message now. Raises `NotFound` or `NotificationFailed`."""
+        if (target := self.targets.get(name)) is None:
+            raise NotFound(f"there is no notification target {name!r}")
+        at = now()
+        document = {"type": "notification.test", "timestamp": timestamp(at), "data": {"text": TEST.text}}
+        with deadline():
+            if target.key is None:
+                await apprise_client.send(target.url, TEST)
+            else:
+                await post(target, f"test_{at.timestamp():.3f}", document)
+        if (outbox := self._outboxes.get(name)) is not None and outbox.progress.error:
+            outbox.notice_gap()
+            await self._note_success(outbox)
+        self._works.notify()
+
+    def _outbox(self, target: Target, before: Target | None) -> Outbox:
+        """Other topics begin now, unless something is undelivered. Another URL may be another person."""
+        if target == before and target.name in self._outboxes:
+            return self._outboxes[target.name]
+        topics = frozenset(map(str, target.topics))
+        progress = self.progress().get(target.name) or Progress(
+            target=target.name, last_id=self._newest, topics=topics
+        )
+        if progress.topics and progress.topics != topics:
+            last_id = progress.last_id if progress.error else self._newest
+            progress = evolve(progress, last_id=last_id, is_behind=True)
+        if before is not None and before.url != target.url:
+            progress = evolve(progress, is_behind=True)
+        return Outbox(
+            fleet=self._fleet, one_by_one=target.key is not None, progress=evolve(progress, topics=topics)
+        )
+
+    async def _serve_target(self, target: Target) -> None:
+        outbox, attempts = self._outboxes[target.name], 0
+        while True:
+            changed, works = self._fleet.news_signal.next(), self._works.next()
+            batch = outbox.next(self.standing)
+            if not batch.lines and (outbox.one_by_one or not batch.expired):
+                self._is_unsaved |= outbox.progress.is_behind != batch.is_behind or bool(batch.expired)
+                outbox.remove(batch)
+                if self._is_unsaved:
+                    await self._save()
+                await self._fleet.duties.report(NOTIFY, target.name, error=outbox.progress.error)
+                with trio.move_on_after(NOTIFY.every.total_seconds() if batch.is_last else 0):
+                    await changed.wait()
+                continue
+            try:
+                await self._deliver(target, batch)
+            except NotificationFailed as exc:
+                attempts += 1
+                pause = retry_delay(attempts)
+                await self._note_failure(outbox, str(exc), pause)
+            else:
+                attempts, pause = 0, PAUSE_SECONDS if target.key is None else 0.0
+                outbox.remove(batch)
+                await self._note_success(outbox)
+            with trio.move_on_after(pause):
+                await works.wait()
+
+    async def _deliver(self, target: Target, batch: Batch) -> None:
+        """Raises `NotificationFailed`."""
+        url = self._dashboard_url
+        news = self._fleet.store.read(
+            lambda db: [
+                with_result(db, news_of(line, operation_of(db, line.operation_id), url))
+                for line in batch.lines
+            ]
+        )
+        with deadline():
+            if target.key is None:
+                await apprise_client.send(target.url, message_of([*map(_dated, news)], batch.expired, url))
+            else:
+                await post(target, _message_id(news[0].line), document_of(news[0]))
+
+    async def _note_success(self, outbox: Outbox) -> None:
+        before = outbox.progress
+        outbox.progress = evolve(before, delivered_at=now(), error="")
+        message = f"notifications to {before.target} work again"
+        await self._save(
+            NewActivity(event=Event.NOTIFICATION_WORKS, message=message) if before.error else None
+        )
+        await self._fleet.duties.report(NOTIFY, before.target)
+
+    async def _note_failure(self, outbox: Outbox, error: str, pause: float) -> None:
+        """Each error is logged once."""
+        name = outbox.progress.target
+        if outbox.progress.error != error:
+            outbox.progress = evolve(outbox.progress, error=error)
+            message = f"{name} was not notified, next attempt in {pause:.0f} s: {error}"
+            await self._save(
+                NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
+            )
+        await self._fleet.duties.report(NOTIFY, name, error=error)
+
+    async def _save(self, note: NewActivity | None = None) -> None:
+        """Deliveries go on while the database is unavailable."""
+        targets = [one.progress for one in self._outboxes.values()]
+
+        def write(change: Change) -> None:
+            notifications.replace_progress(change.db, targets)
+            if note is not None:
+                change.note(note)
+
+        self._is_unsaved = False
+        try:
+            await self._fleet.change(write)
+        except StoreUnavailable:
+            self._is_unsaved = True
+
+
+def _dated(news: News) -> News:
+    if news.id and now() - news.at >= OLDEST:
+        return evolve(news, title=f"{news.title} ({news.at:%Y-%m-%d})")
+    return news
+
+
+def _message_id(line: Activity) -> str:
+    """It stays the same in further attempts. A restored database may use the number of a row again."""
+    if line.id and not line.concern:
+        return f"event_{line.id}_{line.at.timestamp():.0f}"
+    return f"event_{hashlib.sha256(identity(line).encode()).hexdigest()[:24]}"
+
+
+@contextmanager
+def deadline() -> Iterator[None]:
+    try:
+        with trio.fail_after(SEND_SECONDS):
+            yield
+    except trio.TooSlowError as exc:
+        raise NotificationFailed(f"no answer within {SEND_SECONDS:.0f} s") from exc
+
+
+def operation_of(db: Db, operation_id: OperationId | None) -> Operation | None:
+    return operations.get(db, operation_id) if operation_id is not None else None
+
+
+async def post(target: Target, message_id: str, document: Mapping[str, object]) -> None:
+    assert target.key is not None, "it is a webhook"
+    async with open_client() as client:
+        await webhook.send(client, target.url, target.key, message_id, json.dumps(document).encode())
+
+
+def document_of(news: News) -> Mapping[str, object]:
+    return {
+        "type": news.event,
+        "timestamp": timestamp(news.at),
+        "data": {
+            "topic": news.topic,
+            "title": news.title,
+            "text": news.text,
+            "url": news.url,
+            "hostname": news.line.hostname,
+            "host_id": news.line.host_id,
+            "operation_id": news.line.operation_id,
+            "concern": _concern_of(news.line),
+        },
+    }
+
+
+def _concern_of(line: Activity) -> Mapping[str, str] | None:
+    name, _, subject = line.concern.partition(":")
+    change = "ended" if line.event in ENDS else "worse" if line.event == Event.CONCERN_WORSE else "began"
+    return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None

@@ -1,0 +1,131 @@
+"""What one target has not received yet.
+
+That is the rest of the activity log, and the rows that the database does not take. A target that is new or
+has missed rows is behind: it also gets each problem that still exists.
+"""
+
+from collections.abc import Callable, Sequence
+from datetime import datetime, timedelta
+
+from attrs import define, evolve, field, frozen
+
+from provd.domain.activity import Activity, Event, NewActivity
+from provd.domain.notifications import ENDS, TOPICS, Topic, expires
+from provd.monitoring.notifications.messages import MOST_LISTED
+from provd.store import activity
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+from provd.store.monitoring.notifications import Progress
+
+OLDEST = timedelta(days=1)
+"""After this time, people get only the number of the events that expire."""
+ROWS_AT_ONCE = 100
+
+Standing = Callable[[], Sequence[NewActivity]]
+"""The problems that exist now."""
+
+
+@frozen(kw_only=True)
+class Batch:
+    """One message or request, and the state of the outbox after its delivery."""
+
+    lines: Sequence[Activity]
+    expired: int
+    last_id: int
+    is_behind: bool
+    is_last: bool
+    from_memory: frozenset[str]
+
+
+@define(kw_only=True, eq=False)
+class Outbox:
+    fleet: Fleet
+    one_by_one: bool
+    progress: Progress
+    _from_memory: frozenset[str] = field(init=False, default=frozenset())
+    """The rows that were delivered before the database had them."""
+    _named: set[str] = field(init=False, factory=set)
+    """The concerns that it has received since it is behind."""
+    _behind_since: datetime | None = field(init=False, default=None)
+
+    def next(self, standing: Standing) -> Batch:
+        events = [event for event, topic in TOPICS.items() if topic in self.progress.topics]
+        read, start, at = self.fleet.store.read, self.progress.last_id, now()
+        _, newest = read(activity.bounds)
+        rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
+        self.notice_gap()
+        is_behind = self.progress.is_behind
+        lines: list[Activity] = []
+        expired, last_id, from_memory = 0, start, set(self._from_memory)
+
+        def batch(*, is_last: bool = False) -> Batch:
+            return Batch(
+                lines=lines,
+                expired=expired,
+                last_id=last_id,
+                is_behind=is_behind and not is_last,
+                is_last=is_last,
+                from_memory=frozenset(from_memory),
+            )
+
+        unwritten = [self.fleet.preview(*one) for one in self.fleet.unwritten if one[0].event in events]
+        in_memory = {identity(one) for one in unwritten}
+        for row in rows:
+            if self._is_full(lines):
+                return batch()
+            last_id = row.id
+            if identity(row) not in from_memory:
+                if at - row.at >= OLDEST and expires(Event(row.event)):
+                    expired, is_behind = expired + 1, True
+                else:
+                    lines.append(row)
+            # For a moment after its commit, a row is in both places.
+            (from_memory.add if identity(row) in in_memory else from_memory.discard)(identity(row))
+        if len(rows) == ROWS_AT_ONCE:
+            return batch()
+        last_id = max(last_id, newest)
+        for row in unwritten:
+            if identity(row) not in from_memory:
+                if self._is_full(lines):
+                    return batch()
+                lines.append(row)
+                from_memory.add(identity(row))
+        if is_behind:
+            self._behind_since = self._behind_since or at
+            named = _named_after(self._named if not expired else set(), lines)
+            for problem in standing():
+                if problem.event in events and problem.concern not in named:
+                    if self._is_full(lines):
+                        return batch()
+                    lines.append(self.fleet.preview(problem, self._behind_since))
+        return batch(is_last=True)
+
+    def notice_gap(self) -> None:
+        """The log may have been pruned while the target did not work."""
+        old = self.progress
+        if old.error and self.fleet.store.read(lambda db: activity.has_gap(db, old.last_id)):
+            self.progress = evolve(old, is_behind=True)
+
+    def remove(self, batch: Batch) -> None:
+        self.progress = evolve(self.progress, last_id=batch.last_id, is_behind=batch.is_behind)
+        self._from_memory = batch.from_memory
+        self._named = _named_after(self._named if not batch.expired else set(), batch.lines)
+        if not batch.is_behind:
+            self._named, self._behind_since = set(), None
+
+    def _is_full(self, lines: Sequence[Activity]) -> bool:
+        """A message names each problem. Only successes are merely counted."""
+        if self.one_by_one:
+            return bool(lines)
+        return sum(TOPICS[Event(one.event)] is not Topic.READY for one in lines) >= MOST_LISTED
+
+
+def identity(line: Activity) -> str:
+    """It is the same before and after the row is written."""
+    return f"{line.event} {line.at.timestamp():.3f} {line.concern or line.message}"
+
+
+def _named_after(named: set[str], lines: Sequence[Activity]) -> set[str]:
+    """The concerns whose last news is that they exist."""
+    exists = dict.fromkeys(named, True) | {one.concern: one.event not in ENDS for one in lines}
+    return {concern for concern, still in exists.items() if still}

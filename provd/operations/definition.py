@@ -1,0 +1,60 @@
+"""What a kind of operation is."""
+
+from collections.abc import Callable, Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.errors import Reason
+from provd.domain.hosts import Host
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.steps import StepRow
+from provd.operations.context import Context, Services
+from provd.operations.step import Situation, Step
+from provd.store.host_changes import Change
+
+Hook = Callable[[Services, Change, Host, Operation], None]
+"""Runs inside a transaction of the operation, so it reads only from `change.db`."""
+
+
+@frozen
+class Phase:
+    """Steps that pages show under one title. A phase without steps marks the end."""
+
+    key: str
+    """The API has it as `step`."""
+    title: str
+    steps: Sequence[Step] = ()
+
+
+@frozen(kw_only=True)
+class Definition:
+    phases: Sequence[Phase]
+    on_start: Callable[[Services, Change, Host, Operation, OperationOptions], None]
+    """Runs in the transaction that locks the host. Raises `Refused`: then the operation does not start."""
+    on_run: Callable[[Context], None] = lambda _: None
+    """Checks that the operation can go on: at its start, and after each restart of provd or pause."""
+    on_resume: Hook = lambda *_: None
+    """After a pause, which ends every offer to boot."""
+    on_success: Hook = lambda *_: None
+    on_failure: Hook = lambda *_: None
+    """Also after a cancellation."""
+    explain: Callable[[Context, Reason], Reason] = lambda _, reason: reason
+    """Completes the reason of a failure or cancellation, after the clean-up."""
+    names_leftovers: bool = True
+    """A failure lists the unfinished steps of the host. False: this kind leaves none."""
+    warns: bool = False
+    """What its steps return is a warning in its result, although it has succeeded."""
+    strict: bool = False
+    """The operation fails at its end if a step was incomplete."""
+
+    @property
+    def steps(self) -> Mapping[str, Step]:
+        """By name, in order."""
+        return {step.name: step for phase in self.phases for step in phase.steps}
+
+    def plan(self, situation: Situation) -> list[StepRow]:
+        return [
+            StepRow(name=step.name, title=step.title, phase=phase.key, planned=step.when(situation))
+            for phase in self.phases
+            for step in phase.steps
+        ]

@@ -1,1 +1,0 @@
-"""From an empty provd to the first new node: connects a cluster, imports its members, adds a machine."""

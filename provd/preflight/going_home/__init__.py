@@ -1,1 +1,0 @@
-"""Plans the return of rescued guests."""

@@ -1,0 +1,173 @@
+"""Creates a cluster from bare machines: all of them are installed, and the first one creates it."""
+
+from collections.abc import Sequence
+
+import trio
+from attrs import frozen
+
+from provd.cluster.connect.revoke import key_remains, user_remains
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.errors import Conflict, Invalid, ProvdError
+from provd.domain.hosts import HostId
+from provd.domain.operations import Operation
+from provd.domain.provisioning.products import Product
+from provd.domain.text.wording import listed
+from provd.domain.updates.schedule import RunResult
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter, check_selection
+from provd.proxmox.access import ClusterAccess
+from provd.store import operations
+from provd.store.admin import accounts
+from provd.store.cluster import (
+    created_cluster,
+    imported_nodes,
+    node_machines,
+    nodes,
+    paused_replication,
+    temporary_options,
+)
+from provd.store.database import Db
+from provd.store.guests import infrastructure_guests
+from provd.store.host_changes import Change, Fleet
+from provd.store.recovery import forecast
+from provd.store.updates import rollouts, schedule
+
+WRITE_SECONDS = 20
+"""Time to delete the plan if the first rebuild is refused."""
+
+
+@frozen(kw_only=True)
+class ClusterRequest:
+    name: str
+    hosts: tuple[HostId, ...]
+    """The first one creates the cluster."""
+    test_minutes: int = 0
+    """As for a rebuild."""
+    subscription: bool = False
+    """Keep the enterprise repository. Otherwise new nodes get no-subscription. A profile takes precedence."""
+
+
+@frozen(kw_only=True, eq=False)
+class ClusterCreator:
+    access: ClusterAccess
+    server_types: ServerTypes
+    fleet: Fleet
+    rebuilds: RebuildStarter
+
+    async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, Facts]]:
+        """Run the checks of every host without starting anything. Raises `Invalid` and `Conflict`."""
+        parse_cluster_name(request.name)
+        check_selection(request.hosts)
+        self._check_no_cluster()
+        for host in map(self.fleet.host, request.hosts):
+            product = self.server_types.product_of(host)
+            if product is not Product.PVE:
+                raise Invalid(f"{host.hostname} is for {product.label}, which cannot join a cluster", "hosts")
+            if self.server_types.is_standalone(host):
+                raise Invalid(
+                    f"{host.hostname} has the option `cluster: none`. Remove it, or leave this host out",
+                    "hosts",
+                )
+        collect = self.rebuilds.preflight.collect
+        found = [await collect(one, new_cluster=request.name) for one in request.hosts]
+        return [(run_checks(facts), facts) for facts in found]
+
+    async def start(self, request: ClusterRequest, by: str) -> Sequence[Operation]:
+        """Install all hosts. Nothing starts if one of them is blocked. Raises `BlockedByChecks`."""
+        for report, _ in await self.check(request):
+            report.raise_if_blocked()
+        first, rebuild = request.hosts[0], RebuildRequest(test_minutes=request.test_minutes)
+
+        def plan(change: Change) -> None:
+            self._check_no_cluster()
+            self.access.plan(change.db, request.name, first)
+            created_cluster.set_subscription(change.db, request.subscription)
+            message = f"{by} creates the cluster {request.name}"
+            change.note(NewActivity(event=Event.CLUSTER_PLANNED, message=message, host_id=first))
+
+        await self.fleet.change(plan)
+        try:
+            started = [await self.rebuilds.start(first, rebuild, by)]
+        except ProvdError:
+            with trio.move_on_after(WRITE_SECONDS, shield=True):
+                await self.forget(None, by)
+            raise
+        for host_id in request.hosts[1:]:
+            try:
+                started.append(await self.rebuilds.start(host_id, rebuild, by))
+            except ProvdError as exc:  # it can be rebuilt later, and joins then
+                event, message = Event.REBUILD_NOT_STARTED, str(exc)
+                await self.fleet.note(
+                    NewActivity(event=event, message=message, level=Level.WARNING, host_id=host_id)
+                )
+        return started
+
+    async def forget(self, name: str | None, by: str) -> None:
+        """Forget the cluster that provd created, or was to create. Its members keep running.
+
+        One that exists needs its `name`. Raises `Conflict` if an operation runs.
+        """
+        has, left = self.access.credentials, []
+        if self.access.created is not None and has.token is not None and has.key is not None:
+            left = [user_remains(has.token.name.partition("!")[0]), key_remains(has.key)]
+
+        def write(change: Change) -> None:
+            row = created_cluster.get(change.db)
+            if row is None:
+                raise Conflict("provd has not created a cluster")
+            if row.exists and name != row.name:
+                raise Invalid(f"must be the name of the cluster, {row.name}", "name")
+            require_no_operations(change.db)
+            changes = not_undone(change.db)
+            forget_cluster(change, self.access.configured_fingerprint)
+            if row.exists:
+                message = ". ".join([f"{by} removed the cluster {row.name} from provd", *left, *changes])
+                change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message, level=Level.WARNING))
+
+        await self.fleet.change(write)
+
+    def _check_no_cluster(self) -> None:
+        """A plan that failed can be replaced."""
+        if self.access.exists:
+            raise Conflict("provd already has a cluster. To add hosts to it, rebuild them")
+        planned = self.access.created
+        if planned is not None and planned.first_host is not None:
+            first = self.fleet.host(planned.first_host)
+            if self.fleet.store.read(lambda db: operations.active_on(db, first.id)) is not None:
+                raise Conflict(f"{first.hostname} is creating the cluster {planned.name}")
+
+
+def require_no_operations(db: Db) -> None:
+    """Raises `Conflict`. An operation must not see another cluster than the one that it has started with."""
+    if waiting := ", ".join(one.hostname for one in operations.active(db)):
+        raise Conflict(f"cancel the operations of these hosts first: {waiting}")
+
+
+def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
+    """The machines of its members stay known, so that none is erased unchecked.
+
+    A cluster that the configuration names keeps its accounts and certificates.
+    """
+    created_cluster.forget(change.db)
+    accounts.follow_cluster(change.db, configured_fingerprint)
+    node_machines.retire(change.db)
+    rollouts.end(change.db, change.at)  # it would go on with the next cluster
+    schedule.remove(change.db)
+    schedule.end_run(change.db, RunResult.UNFINISHED, "the cluster was removed from provd", change.at)
+    nodes.forget(change.db, [one.name for one in nodes.everyone(change.db)])
+    imported_nodes.replace_all(change.db, ())
+    infrastructure_guests.forget(change.db)
+    forecast.forget(change.db)
+    for vmid in temporary_options.by_guest(change.db):  # The next cluster has other guests with these IDs.
+        temporary_options.forget(change.db, vmid)
+
+
+def not_undone(db: Db) -> list[str]:
+    """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
+    sentences = [paused.warning for paused in paused_replication.by_guest(db).values() if paused.jobs]
+    for vmid, options in temporary_options.by_guest(db).items():
+        sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
+    return sentences

@@ -1,0 +1,241 @@
+"""Adds a new machine: inspects it, then installs exactly what an operator has seen."""
+
+from collections.abc import Sequence
+from typing import Annotated
+
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.installer.plan import make_plan
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.identity import HostIdentity
+from provd.domain.baremetal.inspection import Inspection
+from provd.domain.checks import Check, Result
+from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.untested import Untested
+from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.provisioning.install_plan import parse_filesystem, parse_raid
+from provd.domain.provisioning.root_system import Proposal, RootSystem, propose
+from provd.operations.runner import Operations
+from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
+from provd.provisioning.add.install_choices import layouts_to_follow, planned_system, subnet, with_system
+from provd.provisioning.hosts.register import HostDefinition, HostRegistry
+from provd.provisioning.hosts.server_type import choose_server_type
+from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.run import run_checks
+from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
+from provd.proxmox.access import ClusterAccess
+from provd.store import hosts, operations
+from provd.store.baremetal import identities, inspections
+from provd.store.cluster import node_machines
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+
+WRITE_SECONDS = 20.0
+ANSWERED = ("address", "identity", "name")
+"""The request for the installation answers these checks of a rebuild."""
+
+
+@frozen(kw_only=True)
+class InstallRequest:
+    inspection: OperationId
+    """The inspection that has shown the machine and its disks."""
+    hostname: Annotated[str, parse_hostname]
+    disks: tuple[str, ...]
+    """The keys of the disks to erase and install on."""
+    filesystem: Annotated[str, parse_filesystem] | None = None
+    """Default: the configured one, not the proposed one."""
+    raid: Annotated[str, parse_raid] | None = None
+    """`raid1` is a mirror. One disk needs none."""
+    address: StaticAddress | None = None
+    """Default: the installer keeps its DHCP lease."""
+    new_cluster: str | None = None
+    """The name of a cluster that the host creates, if provd has none."""
+    subscription: bool = False
+    """The new cluster keeps the enterprise repository. Otherwise its nodes get no-subscription."""
+    force: str | None = None
+    """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
+    accept_untested: tuple[Untested, ...] = ()
+    """Your consent to the parts that were not tested on real systems, as for a rebuild."""
+
+
+@frozen(kw_only=True, eq=False)
+class MachineAdder:
+    config: Config
+    server_types: ServerTypes
+    access: ClusterAccess
+    fleet: Fleet
+    registry: HostRegistry
+    operations: Operations
+    installer_access: InstallerAccess
+    rebuilds: RebuildStarter
+    creator: ClusterCreator
+
+    async def inspect_discovered(self, mac: Mac, server_type: str | None, by: str) -> Operation:
+        """Register the machine under a free name, and inspect it. Raises `Refused`, and leaves no host."""
+        if all(one.mac != mac for one in self.fleet.store.read(hosts.sightings)):
+            raise NotFound(f"no machine {mac} was discovered: boot it from the network, or register it")
+        if self.fleet.store.read(self.installer_access.find_live_image) is None:
+            raise Conflict(f"no machine can boot the live system yet: {self.installer_access.live_problem}")
+        seen = [one for one in self.fleet.store.read(hosts.sightings) if one.mac == mac]
+        wanted = HostDefinition(mac=mac, server_type=choose_server_type(self.server_types, server_type))
+        host = await self.registry.register(wanted, by)
+        try:
+            return await self.inspect(host.id, by)
+        except ProvdError:
+            with trio.move_on_after(WRITE_SECONDS, shield=True):
+                await self.registry.remove(host.id, by)
+                await self.fleet.store.write(lambda db: hosts.note_sightings(db, seen))
+            raise
+
+    async def inspect(self, host_id: HostId, by: str) -> Operation:
+        """Raises `Conflict` for a machine that may be in use, because a power driver would reset it."""
+        host = self.fleet.host(host_id)
+        lookup = await self.rebuilds.preflight.look_up(host, None)
+        if host.state is State.READY or lookup.node(host.hostname) is not None:
+            raise Conflict(
+                f"{host.hostname} is in use, and an inspection would restart it. `provd host hardware "
+                f"{host.hostname}` shows what provd knows"
+            )
+        other = other_member(host.hostname, lookup)
+        if other is not None and other.result in (Result.BLOCKED, Result.UNKNOWN):
+            raise Conflict(other.message, advice=[other.advice])
+        if isinstance(lookup.survey, str):
+            raise Conflict(f"provd cannot check whether {host.hostname} is in the cluster: {lookup.survey}")
+        return await self.operations.start(host_id, Kind.INSPECTION, by)
+
+    def configured_system(self, host: Host) -> RootSystem:
+        """What a request without `filesystem` and `raid` installs."""
+        planned = planned_system(self.config, self.server_types.of(host), host)
+        return planned or RootSystem.on_one_disk(self.config.install.filesystem)
+
+    def proposal(self, host: Host, inspection: Inspection) -> Proposal:
+        server_type = self.server_types.of(host)
+        members = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
+        return propose(self.configured_system(host), members if self.access.joins(host) else (), inspection)
+
+    async def check(self, host_id: HostId, request: InstallRequest) -> tuple[RootSystem | None, list[Check]]:
+        """What `install` would install, and the checks that are not OK. Changes nothing. Raises `Refused`."""
+        host = self.fleet.host(host_id)
+        inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
+        _check_disks(inspection, request.disks)
+        future = evolve(host, hostname=request.hostname, options=self._options(host, request))
+        # The first check spares a node of that name a visit. The second knows the cluster's newest list.
+        self.fleet.store.read(lambda db: _check_free(db, host, request))
+        facts = await self.rebuilds.preflight.collect(host_id, future=future)
+        self.fleet.store.read(lambda db: _check_free(db, host, request))
+        facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
+        checks = [one for one in run_checks(facts).checks if one.name not in ANSWERED]
+        found = [*checks, subnet(request.address, inspection.lease)]
+        system = planned_system(self.config, facts.server_type, facts.host)
+        return system, [one for one in found if one is not None and one.result is not Result.OK]
+
+    def _options(self, host: Host, request: InstallRequest) -> HostOptions:
+        chosen = evolve(host, options=evolve(host.options, address=request.address, disks=request.disks))
+        return with_system(self.config, self.server_types.of(host), chosen, request.filesystem, request.raid)
+
+    async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
+        """Confirm the inspected machine, and rebuild the host. Raises `Refused`: then it stays as it was."""
+        if request.new_cluster is not None:
+            try:
+                parse_cluster_name(request.new_cluster)
+            except Invalid as exc:
+                raise Invalid(str(exc), "new_cluster") from exc
+        elif request.subscription:
+            raise Invalid(
+                "is only for a new cluster: set `repositories` in the profile instead", "subscription"
+            )
+        # A rebuild under the name of a member would remove that member, so the list must be current.
+        lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
+        if lookup.node(request.hostname) is not None:
+            raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
+        host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
+        try:
+            if request.new_cluster is None:
+                wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
+                return await self.rebuilds.start(host_id, wanted, by)
+            new = ClusterRequest(
+                name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
+            )
+            return (await self.creator.start(new, by))[0]
+        except ProvdError:
+            with trio.move_on_after(WRITE_SECONDS, shield=True):
+                await self.fleet.change(lambda change: _restore(change, host, identity))
+            raise
+
+    def _prepare(
+        self, change: Change, host_id: HostId, request: InstallRequest, by: str
+    ) -> tuple[Host, HostIdentity]:
+        """Returns the host and its identity as they were."""
+        db = change.db
+        before, identity = hosts.get(db, host_id), identities.get(db, host_id)
+        inspection = _shown(db, before, request.inspection)
+        assert inspection.machine is not None
+        _check_disks(inspection, request.disks)
+        _check_free(db, before, request)
+        hosts.rename(db, host_id, request.hostname)
+        hosts.set_options(db, host_id, self._options(before, request))
+        if (server_type := self.server_types.of(before)) is not None:
+            make_plan(self.config, server_type, hosts.get(db, host_id))
+        identities.put(db, host_id, HostIdentity(known=inspection.machine, confirmed=True))
+        message = (
+            f"{by} confirmed the inspected machine as {request.hostname}: {inspection.machine.described}"
+        )
+        change.note(NewActivity(event=Event.HOST_MACHINE_CONFIRMED, message=message, host_id=host_id))
+        return before, identity
+
+
+def _shown(db: Db, host: Host, operation_id: OperationId) -> Inspection:
+    """Raises `Conflict` unless it is the latest knowledge about the machine."""
+    if (busy := operations.busy(db, host)) is not None:
+        raise Conflict(busy)
+    current = inspections.current(db, host.id)
+    if current is None or current[0].id != operation_id or current[0].outcome is not Outcome.DONE:
+        raise Conflict(
+            f"operation {operation_id} is not the last inspection of {host.hostname}: inspect it again"
+        )
+    return current[1]
+
+
+def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
+    known = [inspection.key(disk) for disk in inspection.disks]
+    if not keys:
+        raise Invalid("select the disk to install on", "disks")
+    if unknown := [key for key in keys if key not in known]:
+        raise Invalid(
+            f"the machine has no disk {unknown[0][:80]!r}; it has {', '.join(known) or 'none'}", "disks"
+        )
+
+
+def _check_free(db: Db, host: Host, request: InstallRequest) -> None:
+    """Raises `Invalid` if another machine has the name or the address."""
+    others = [one for one in hosts.everyone(db) if one.id != host.id]
+    members = node_machines.current(db)
+    if request.hostname in {*(one.hostname for one in others), *(one.name.lower() for one in members)}:
+        raise Invalid(f"another machine is called {request.hostname}: choose another name", "hostname")
+    if request.address is None:
+        return
+    ip = request.address.cidr.ip
+    owners = [one.name for one in members if str(ip) in one.addresses]
+    owners += [
+        one.hostname
+        for one in others
+        if ip == (one.options.address.cidr.ip if one.options.address else one.ip)
+    ]
+    if owners:
+        raise Invalid(f"{ip} is the address of {owners[0]}: choose another one", "address.cidr")
+
+
+def _restore(change: Change, host: Host, identity: HostIdentity) -> None:
+    if operations.active_on(change.db, host.id) is None and hosts.some(change.db, [host.id]):
+        hosts.rename(change.db, host.id, host.hostname)
+        hosts.set_options(change.db, host.id, host.options)
+        identities.put(change.db, host.id, identity)
+        message = f"the installation did not start: {host.hostname} keeps its name and options"
+        change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id))

@@ -1,0 +1,221 @@
+"""Boot scripts for iPXE and GRUB: what a machine starts next.
+
+Machines are untrusted: a MAC is a name, not a proof. The only secret in these scripts is the URL of the
+installer's files.
+"""
+
+from collections.abc import Callable
+
+from attrs import frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.pxe.boot_once import ToolStarter
+from provd.baremetal.pxe.grub import scripts as grub
+from provd.baremetal.pxe.ipxe import scripts
+from provd.baremetal.pxe.ipxe.loaders import IpxeVersion
+from provd.config.provisioning import Config, Unknown
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.errors import Invalid, MachineRefused
+from provd.domain.hosts import Host, LocalBoot, Mac
+from provd.domain.lifecycle import Boots, Fact, advance
+from provd.domain.operations import Operation
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.text.untrusted_json import one_line
+from provd.provisioning.callbacks.active_host import active_host, registered_host
+from provd.provisioning.callbacks.disk_reports import DiskReports
+from provd.store.host_changes import Fleet
+from provd.system.rate_limit import RateLimit
+
+LONGEST_HELLO = 200
+
+
+@frozen
+class _Offer:
+    """The installer or the live system."""
+
+    operation: Operation
+    base_url: str
+    live_only: bool
+    """It boots the live system to inspect the machine or to erase disks. Nothing is installed."""
+
+
+class BootScripts:
+    def __init__(
+        self,
+        config: Config,
+        server_types: ServerTypes,
+        fleet: Fleet,
+        tool_starter: ToolStarter,
+        installer_access: InstallerAccess,
+        heard: Callable[[Contact], None],
+        disks: DiskReports,
+    ) -> None:
+        self._config = config
+        self._server_types = server_types
+        self._fleet = fleet
+        self._tool_starter = tool_starter
+        self._installer_access = installer_access
+        self._heard = heard
+        self._disks = disks
+        self._scripts = RateLimit(burst=1, seconds=60)
+        """Limits the activity rows, because machines can cause any number of them."""
+
+    async def script(self, mac_text: str, address: str, user_agent: str | None, label: str = "") -> str:
+        """The iPXE script for this MAC. Raises `MachineRefused` for an unregistered machine, and records it.
+
+        With `pxe.unknown: menu`, unregistered machines get a menu. `user_agent` has the version of iPXE,
+        `label` is the machine's serial number or UUID.
+        """
+        mac = parse_mac(mac_text)
+        known = registered_host(self._fleet, [mac])
+        if known is None:
+            return self._script_for_stranger(mac, address, label)
+        version = IpxeVersion.of_user_agent(user_agent)
+        client = f"iPXE {version}" if version else "an unknown client"
+        self._report(known, Hop.SCRIPT, f"fetched its boot script with {client}", address)
+        await self._confirm_offer(known)
+        if (tool := await self._tool_starter.script(known, address)) is not None:
+            return tool
+        local_boot = known.options.local_boot or LocalBoot.EXIT
+        offer = await self._offer(known, address)
+        if offer is None:
+            return scripts.local_disk_script(known.hostname, local_boot)
+        arguments = self._server_types.installer_arguments(known)
+        if offer.live_only:
+            return scripts.live_script(
+                hostname=known.hostname,
+                base_url=offer.base_url,
+                arguments=arguments,
+                local_boot=local_boot,
+            )
+        return scripts.installer_script(
+            hostname=known.hostname,
+            base_url=offer.base_url,
+            form=self._form(offer.operation, version),
+            arguments=arguments,
+            local_boot=local_boot,
+        )
+
+    async def grub_script(self, mac_text: str, address: str) -> str:
+        """The GRUB script for this MAC, which GRUB requests with Secure Boot. Raises `MachineRefused`."""
+        mac = parse_mac(mac_text)
+        known = registered_host(self._fleet, [mac])
+        if known is None:
+            raise MachineRefused(f"{mac} is not registered")
+        self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address)
+        await self._confirm_offer(known)
+        offer = await self._offer(known, address)
+        if offer is None:
+            return grub.local_disk_script(known.hostname)
+        arguments = self._server_types.installer_arguments(known)
+        if offer.live_only:
+            return grub.live_script(hostname=known.hostname, base_url=offer.base_url, arguments=arguments)
+        return grub.installer_script(
+            hostname=known.hostname,
+            base_url=offer.base_url,
+            live=self._starts_live(offer.operation),
+            arguments=arguments,
+        )
+
+    async def _confirm_offer(self, host: Host) -> None:
+        """provd may have just started. A machine that boots its disk anyway does not wait for the cluster."""
+        if (
+            self._fleet.offers_installer(host)
+            or self._installer_access.live_task_of(host) is not None
+            or self._tool_starter.find(host.id) is not None
+        ):
+            await self._fleet.authority.look()
+
+    async def _offer(self, host: Host, address: str) -> _Offer | None:
+        """What the machine may start now. None: it boots from its disk. Records the request."""
+        if (live := self._installer_access.live_task_of(host)) is not None:
+            self._live_script_fetched(host, address)
+            return _Offer(live, self._installer_access.base_url(live), live_only=True)
+        host = await self._script_fetched(host, address)
+        if self._fleet.boots(host) is not Boots.INSTALLER:
+            return None
+        active = active_host(self._fleet, host.id)
+        await self._disks.restarted(active)
+        operation = active.operation
+        elsewhere = self._config.proxmox.installer_url
+        return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
+
+    def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.Form:
+        if self._config.proxmox.installer_url:
+            return scripts.Form.SEPARATE  # other web servers have only the three files of Proxmox's tool
+        return scripts.Form.LIVE if self._starts_live(operation) else scripts.form_for(version)
+
+    def _starts_live(self, operation: Operation) -> bool:
+        """After a live system that got stuck, the boot loader downloads the ISO itself.
+
+        If that fails too, the live system gets another turn. A hardware test is never skipped.
+        """
+        if self._config.proxmox.installer_url:
+            return False
+        if operation.test_minutes:
+            return True
+        if operation.id in self._installer_access.stuck_live_systems:
+            self._note_direct_boot(operation)
+            return False
+        return self._installer_access.boot_mode_of(operation) is BootMode.LIVE
+
+    def _note_direct_boot(self, operation: Operation) -> None:
+        if self._scripts.allows((operation.host_id, "direct boot")):
+            self._fleet.note_soon(
+                NewActivity(
+                    event=Event.BOOT_DIRECT,
+                    message="the live system did not download the installer, so this boot starts the "
+                    "installer directly. The live system may have no driver for the network card",
+                    level=Level.WARNING,
+                    host_id=operation.host_id,
+                )
+            )
+
+    def _live_script_fetched(self, host: Host, address: str) -> None:
+        if self._scripts.allows((host.id, "live system")):
+            message = f"{address} fetched its boot script: live system"
+            self._fleet.note_soon(
+                NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
+            )
+
+    async def _script_fetched(self, host: Host, address: str) -> Host:
+        """Save a state change before the response. Other activity rows can be written later."""
+        boots = self._fleet.boots(host)
+        message = f"{address} fetched its boot script: {boots}"
+        if boots is Boots.INSTALLER and advance(host.state, Fact.SCRIPT_FETCHED) is not host.state:
+            return await self._fleet.change(lambda change: change.fact(host.id, Fact.SCRIPT_FETCHED, message))
+        if self._scripts.allows((host.id, host.state)):
+            self._fleet.note_soon(
+                NewActivity(event=Event.HOST_SCRIPT_FETCHED, message=message, host_id=host.id)
+            )
+        return host
+
+    def _script_for_stranger(self, mac: Mac, address: str, label: str) -> str:
+        unknown = self._config.pxe.unknown
+        if unknown is not Unknown.IGNORE:
+            message = "requested an iPXE script"
+            self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address, label=label))
+        if unknown is not Unknown.MENU:
+            raise MachineRefused(f"{mac} is not registered")
+        return scripts.unknown_script(mac=mac, base_url=self._config.server.public_url)
+
+    def hello(self, mac_text: str, address: str, about: str) -> str:
+        """The menu of an unregistered machine requests to list it. `about` is its description."""
+        mac = parse_mac(mac_text)
+        if self._config.pxe.unknown is not Unknown.MENU or registered_host(self._fleet, [mac]) is not None:
+            raise MachineRefused(f"{mac} got no menu that could send this request")
+        message = one_line(f"asks to be registered: {about}", LONGEST_HELLO)
+        self._heard(Contact(mac=mac, hop=Hop.SCRIPT, message=message, address=address))
+        return scripts.listed_script(mac)
+
+    def _report(self, host: Host, hop: Hop, message: str, address: str) -> None:
+        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
+
+
+def parse_mac(text: str) -> Mac:
+    try:
+        return Mac.parse(text)
+    except Invalid as exc:
+        raise MachineRefused(str(exc)) from exc

@@ -1,0 +1,278 @@
+"""Decides which disks the installer erases, from what the machine reports before it gets its answer file.
+
+The live system repeats its inspection until the disks are clear (its inspect.sh). The
+relay sends the installer's own list. If provd would have to guess, it asks an operator.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from datetime import timedelta
+from uuid import uuid4
+
+import trio
+from attrs import Factory, evolve, frozen
+
+from provd.baremetal.installer.disk_setup import serial_filter
+from provd.baremetal.installer.reports import UdevInfo, parse_live_info
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.hardware import Disk, hardware_name
+from provd.domain.baremetal.identity import Match, compare
+from provd.domain.disks.contents import installer_pools, may_have_zfs
+from provd.domain.disks.kept import NewSystem
+from provd.domain.disks.names import family
+from provd.domain.disks.selection import DECISION_SECONDS, DiskList, DiskSelection
+from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
+from provd.domain.hosts import Host, OperationId
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.recovery.failback import Spare
+from provd.operations.progress.deadlines import HostDeadlines
+from provd.provisioning.callbacks.active_host import ActiveHost
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.baremetal import disk_selections, hardware, identities
+from provd.store.database import Db
+from provd.store.guests import final_backup
+from provd.store.host_changes import Change, Fleet
+from provd.store.recovery import failback
+from provd.system.rate_limit import RateLimit
+
+LIST_SECONDS = 20.0
+QUESTION_SECONDS = 25.0
+"""How long provd holds the answer file for the installer's list, and then for an operator. The installer
+waits 60 s in all."""
+
+ERASE, INSTALL, WAIT = "erase", "install", "wait"
+
+
+@frozen(eq=False)
+class DiskReports:
+    fleet: Fleet
+    deadlines: HostDeadlines
+    plan_of: Callable[[Host], InstallPlan | str]
+    _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
+    """Limits the writes, because machines can send any number of lists."""
+
+    def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
+        """A rebuild that an older provd has started gets the disks that its checks have shown."""
+        if (stored := disk_selections.find(db, active.operation.id)) is not None:
+            return stored
+        plan = self.plan_of(active.host)
+        machine, reported = identities.get(db, active.host.id).known, hardware.get(db, active.host.id)
+        known = (machine.disks if machine else None) or (reported.hardware.disks if reported else None)
+        return DiskSelection.shown(() if isinstance(plan, str) else plan.disks, known)
+
+    def _read(self, active: ActiveHost) -> DiskSelection:
+        return self.fleet.store.read(lambda db: self.selection(db, active))
+
+    def network_entries(self, active: ActiveHost) -> tuple[int, ...]:
+        return self._read(active).network_entries
+
+    async def restarted(self, active: ActiveHost) -> None:
+        """The kernel names of the last boot mean nothing any more."""
+        await self._update(active, DiskSelection.after_restart)
+
+    async def inspected(self, active: ActiveHost, body: bytes) -> str:
+        """The response to the live system: `wait`, `erase` with the devices that it must erase itself, or
+        `install` with those that the installer will erase."""
+        info = parse_live_info(body)
+        found = DiskList(
+            tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot)
+        )
+        known = self.fleet.store.read(lambda db: identities.get(db, active.host.id)).known
+        stored, plan = self._read(active), self.plan_of(active.host)
+        # The request for the answer file decides about another machine, and about disks without a driver.
+        if compare(known, info.identity) is Match.OTHER or not found.disks or stored.needs_installer(found):
+            return INSTALL
+
+        def step(before: DiskSelection) -> DiskSelection:
+            if not isinstance(plan, str):
+                system = NewSystem.of(plan, info.bios, before.chosen, before.chosen_from.disks)
+                before = evolve(before, system=system)
+            return evolve(before.after_list(found), network_entries=info.network_entries)
+
+        if step(stored) != stored and not self._lists.allows(active.host.id):
+            return WAIT
+        selection = await self._update(active, step, info.described)
+        if selection.question:
+            return WAIT
+        order, disks = (ERASE, selection.pending) if selection.pending else (INSTALL, selection.erased)
+        return " ".join([order, *(one.device for one in disks)])
+
+    async def listed(self, active: ActiveHost, udev: UdevInfo) -> None:
+        """Keep the installer's list for its request of the answer file."""
+        if self._lists.allows(active.host.id):
+            await self._update(
+                active,
+                lambda before: evolve(
+                    before, installer_disks=udev.disks, network_entries=udev.network_entries
+                ),
+            )
+
+    async def for_answer(self, active: ActiveHost) -> DiskSelection:
+        """Wait for what is still missing, as long as the installer waits for its answer file."""
+
+        def is_complete(now: DiskSelection) -> bool:
+            inspected = now.current and bool(serial_filter(now)) and not now.is_provisional
+            return inspected or now.installer_disks is not None or not now.expects_list
+
+        await self._wait(active, is_complete, LIST_SECONDS)
+        boot = str(uuid4())
+        await self._update(active, lambda before: before.after_answer_request(boot))
+        await self._wait(active, lambda now: not now.question, QUESTION_SECONDS)
+        return self._read(active)
+
+    async def _wait(self, active: ActiveHost, done: Callable[[DiskSelection], bool], seconds: float) -> None:
+        with trio.move_on_after(seconds):
+            while not done(self._read(active)):
+                await self.fleet.change_signal.next().wait()
+
+    async def select(
+        self,
+        operation_id: OperationId,
+        hostname: str,
+        keys: Sequence[str],
+        by: str,
+        erase_too: Sequence[str] = (),
+        keep: Sequence[str] = (),
+    ) -> None:
+        """An operator's answer. Raises `Conflict` if provd did not ask, and `Invalid`."""
+        operation = self.fleet.store.read(lambda db: operations.get(db, operation_id))
+        if hostname != operation.hostname:
+            raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
+        active = ActiveHost(self.fleet.host(operation.host_id), operation)
+        set_aside = self.fleet.store.read(unfinished_steps.guests_set_aside)
+        vmids = sorted(vmid for name, vmid in set_aside if name == active.host.hostname)
+        old = self.fleet.store.read(lambda db: failback.old_volumes(db, active.host.id))
+        waiting = sorted(self.fleet.store.read(lambda db: final_backup.of(db, active.host.id)))
+        attempts = self.fleet.store.read(
+            lambda db: disk_selections.of_failed_installations(db, active.host.id)
+        )
+
+        def decide(before: DiskSelection) -> DiskSelection:
+            after = before.decided(keys, erase_too, keep)
+            # Such a disk had no volumes then, and the system on it has never been in the cluster.
+            own = [disk for one in attempts for disk in after.latest.find_all(one.erased_unused, one.latest)]
+            erased = [disk for disk in after.added_to(before) if disk not in own]
+            if losses := [
+                *_lost_copies(active.host, vmids, erased),
+                *_lost_old_volumes(active.host, old, before.with_old_data(erased)),
+                *_lost_final_backups(waiting, before.with_old_data(erased)),
+            ]:
+                raise Conflict(". Also, ".join(losses))
+            return after
+
+        try:
+            await self._update(active, decide, by=by)
+        except MachineRefused as exc:
+            raise Conflict(str(exc)) from exc
+
+    async def _update(
+        self,
+        active: ActiveHost,
+        step: Callable[[DiskSelection], DiskSelection],
+        machine: str = "",
+        by: str = "",
+    ) -> DiskSelection:
+        """Raises `MachineRefused` once the answer file was sent. `machine` and `by` are for the log."""
+
+        def write(change: Change) -> DiskSelection:
+            host = hosts.get(change.db, active.host.id)
+            if (
+                not self.fleet.offers_installer(host)
+                or not operations.get(change.db, active.operation.id).active
+            ):
+                raise MachineRefused(f"{host.hostname} is not waiting for an installation")
+            before = self.selection(change.db, active)
+            after = step(before)
+            disk_selections.put(change.db, active.operation.id, after)
+            if after.asked and not before.asked and host.armed_until is not None:
+                hosts.arm(change.db, host.id, host.armed_until + timedelta(seconds=DECISION_SECONDS))
+            if machine and after.seen != before.seen:
+                _note(change, host, Event.HOST_INSPECTED, f"{machine}; disks: {_listed(after.latest.disks)}")
+            if after.question and after.question != before.question:
+                _note(change, host, Event.DISKS_UNDECIDED, _ask(active, after), Level.WARNING)
+            elif after.erased and (before.question or (after.current and not before.current)):
+                _note_selected(change, host, after, by)
+            for disk in after.latest.find_all(before.erase_too, before.chosen_from):
+                if disk.blank:
+                    _note(change, host, Event.DISKS_ERASED, f"the live system has erased {disk.described}")
+            return after
+
+        selection = self._read(active)
+        if step(selection) != selection:
+            selection = await self.fleet.change(write)
+            self.deadlines.update()
+        return selection
+
+
+def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotInstall | None:
+    """The error if the installer's report names other disks than the selected ones."""
+    if selection.is_confirmed_by(reported):
+        return None
+    used = ", ".join(disk.described for disk in reported if disk.system)
+    wanted = ", ".join([disk.described for disk in selection.erased] or selection.names)
+    return CannotInstall(
+        f"The installer reports that it has erased {used}, but the rebuild had selected {wanted}.",
+        advice=["Check the data on the disks before you write anything to them. Then rebuild the host."],
+    )
+
+
+def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
+    """`vmids` are the guests whose copies are set aside. The checks have not seen these disks."""
+    if vmids and (disks := [one for one in erased if may_have_zfs(one.contents)]):
+        copies = " and ".join(f"the copy of guest {vmid}" for vmid in vmids)
+        commands = " and ".join(
+            f"`provd host unfinished {host.hostname} --dismiss {unfinished_steps.set_aside_step(vmid)}`"
+            for vmid in vmids
+        )
+        yield (
+            f"this data is set aside, and may be on {_listed(disks)}: {copies}. It can have newer data. "
+            f"Keep that disk, or give the data up for good with {commands}. "
+            "That does not enable the replication again"
+        )
+
+
+def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) -> Iterator[str]:
+    """Whoever replaces a node has given up those on its system disk."""
+    if erased and (names := [one.volume.name for one in old if not one.volume.may_be_dead]):
+        commands = " and ".join(f"`provd host volumes {host.hostname} --give-up {name}`" for name in names)
+        yield (
+            f"old volumes of rescued guests may be on {_listed(erased)}. They can have data that no backup "
+            f"has. Keep that disk, or give them up with {commands}"
+        )
+
+
+def _lost_final_backups(vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
+    """`vmids` are the guests that sit out. They have nothing that they need on the old system disk."""
+    disks = [one for one in erased if not installer_pools(one.contents)]
+    if vmids and disks:
+        yield (
+            f"{_listed(disks)} may have the final backups or volumes of these guests: "
+            f"{', '.join(map(str, vmids))}. Keep that disk, or cancel and name it when you start again"
+        )
+
+
+def _ask(active: ActiveHost, selection: DiskSelection) -> str:
+    restart = ", then restart the machine" if selection.needs_restart else ""
+    answer = "Answer" if selection.obstacles else "Select the disk to erase"
+    return (
+        f"nothing is erased yet: {selection.question}. {answer} on the page of the "
+        f"operation, or with `provd operation disks {active.operation.id}`{restart}"
+    )
+
+
+def _note_selected(change: Change, host: Host, selection: DiskSelection, by: str) -> None:
+    who = f"{by} selected" if by else "the installer will erase"
+    too = f". The live system will erase {_listed(selection.pending)}" if selection.pending else ""
+    keep = f". Kept although it is in the way: {_listed(selection.keep)}" if selection.keep else ""
+    _note(change, host, Event.DISKS_SELECTED, f"{who} {_listed(selection.erased)}{too}{keep}")
+    erased = (*selection.erased, *selection.pending)
+    kept = [disk for disk in selection.latest.disks if disk not in erased]
+    for sentence in selection.system.changes(erased, kept):
+        _note(change, host, Event.DISKS_RENAMED, sentence, Level.WARNING)
+
+
+def _listed(disks: Sequence[Disk]) -> str:
+    return "; ".join(disk.detailed + (": blank" if disk.blank else "") for disk in disks)
+
+
+def _note(change: Change, host: Host, event: Event, message: str, level: Level = Level.INFO) -> None:
+    change.note(NewActivity(event=event, message=message, level=level, host_id=host.id))

@@ -1,0 +1,133 @@
+"""Checks whether the machine that requests an answer file is the registered host. Anyone can have its MAC."""
+
+from collections.abc import Callable, Collection
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import HostIdentity, Identity, Match, compare
+from provd.domain.cluster.recognition import recognize
+from provd.domain.errors import MachineRefused
+from provd.domain.hosts import Host, Mac
+from provd.proxmox.read.node_machines import MemberMachines
+from provd.store import hosts
+from provd.store.baremetal import identities
+from provd.store.cluster import node_machines
+from provd.store.host_changes import Change, Fleet
+from provd.store.operations import ServedAnswer
+from provd.system.own_machine import is_own_url
+from provd.system.rate_limit import RateLimit
+
+
+class MachineIdentity:
+    def __init__(
+        self,
+        fleet: Fleet,
+        public_url: str,
+        other_sender: Callable[[str, Mac], Mac | None],
+        members: MemberMachines,
+    ) -> None:
+        """`other_sender` returns the MAC that uses an address, if that is certainly not the given one."""
+        self._fleet = fleet
+        self._public_url = public_url
+        self._other_sender = other_sender
+        self._members = members
+        self._alarms = RateLimit(burst=5, seconds=60)
+        """Limits the activity rows, because machines can cause any number of them."""
+
+    def foreign_sender(self, host: Host, links: Collection[Mac], address: str) -> Mac | None:
+        """The network card that sent a request for `host`, if it belongs to another machine.
+
+        `links` are the other network cards that the machine says it has. They do not count if they belong to
+        another host.
+        """
+        sender = self._other_sender(address, host.mac)
+        if sender is None or not is_own_url(self._public_url):  # a reverse proxy may have sent the request
+            return None
+        owners = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [sender]))
+        return sender if sender not in links or any(owner.id != host.id for owner in owners) else None
+
+    async def check_no_member(self, host: Host, machine: Identity, address: str) -> None:
+        """Raises `MachineRefused` if the machine is a cluster member that the checks did not expect.
+
+        Only now does provd see all of its cards and serial numbers.
+        """
+        read = self._fleet.store.read
+        found = recognize(read(node_machines.everyone), host.hostname, host.mac, machine, [address])
+        if found is None:
+            return
+        member = found.member
+        if member.former:  # If the checks have found it too, an operator has overridden them.
+            expected = read(lambda db: node_machines.of_host(db, host))
+            if expected is not None and expected.member == member:
+                return
+        elif member.is_called(host.hostname) or await self._members.is_running(member):
+            return
+        problem = f"is {member}: both have {found.evidence}"
+        if self._alarms.allows(host.id):
+            proof = f"run `provd cluster forget {member.name}`" if member.former else f"start {member.name}"
+            await self._fleet.note(
+                NewActivity(
+                    event=Event.HOST_OTHER_MACHINE,
+                    message=f"The machine at {address} {problem}. Nothing was erased. Cancel this operation. "
+                    f"If it is another machine, {proof} and try again",
+                    level=Level.WARNING,
+                    host_id=host.id,
+                )
+            )
+        raise MachineRefused(problem)
+
+    async def check_known(self, host: Host, machine: Identity, address: str) -> None:
+        """A known host is not erased if its MAC now belongs to another machine, unless an operator agrees.
+
+        Raises `MachineRefused`.
+        """
+        await self.check_no_member(host, machine, address)
+        identity = self._fleet.store.read(lambda db: identities.get(db, host.id))
+        known = identity.known
+        if known is None or compare(known, machine) is not Match.OTHER:
+            return
+        if identity.undecided != machine:
+            await self._alarm(
+                host,
+                lambda before: before.after_request(machine),
+                lambda _: NewActivity(
+                    event=Event.HOST_OTHER_MACHINE,
+                    message=f"{address} requested the answer file, but is another machine: "
+                    f"{machine.described}. {host.hostname} is known as {known.described}. Nothing was "
+                    "erased. Start the right machine, or accept the new hardware",
+                    level=Level.WARNING,
+                    host_id=host.id,
+                ),
+            )
+        raise MachineRefused(f"not the known machine of {host.hostname}")
+
+    async def refuse_second(self, host: Host, served: ServedAnswer, machine: Identity, address: str) -> None:
+        """If two machines use the host's MAC, provd cannot know which one is the host. The join waits.
+
+        Raises `MachineRefused`.
+        """
+
+        def describe(identity: HostIdentity) -> NewActivity:
+            first = identity.undecided.described if identity.undecided is not None else "a machine"
+            return NewActivity(
+                event=Event.HOST_SECOND_MACHINE,
+                message=f"Two machines use the MAC address of {host.hostname}. The answer file went to "
+                f"{served.address}: {first}. Now {address} requested it: {machine.described}. "
+                "Confirm the first one if it is yours, else cancel the rebuild",
+                level=Level.ERROR,
+                host_id=host.id,
+            )
+
+        await self._alarm(host, HostIdentity.after_second_machine, describe)
+        raise MachineRefused(f"another machine got the answer file of {host.hostname}")
+
+    async def _alarm(
+        self,
+        host: Host,
+        step: Callable[[HostIdentity], HostIdentity],
+        describe: Callable[[HostIdentity], NewActivity],
+    ) -> None:
+        def write(change: Change) -> None:
+            change.note(describe(identities.update(change.db, host.id, step)))
+
+        if self._alarms.allows(host.id):
+            await self._fleet.change(write)

@@ -1,0 +1,91 @@
+"""Saves the installer's log, reports its progress, and fails the rebuild if the installer has failed."""
+
+from attrs import field, frozen
+
+from provd.baremetal.installer.log import InstallerLog, clean_log, parse_log
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import CannotInstall, MachineRefused
+from provd.domain.hosts import HostId
+from provd.domain.lifecycle import State
+from provd.operations.runner import Operations
+from provd.provisioning.callbacks.active_host import ActiveHost
+from provd.provisioning.callbacks.identity_check import MachineIdentity
+from provd.store import operations
+from provd.store.baremetal import installer_logs
+from provd.store.host_changes import Fleet
+from provd.system.rate_limit import RateLimit
+
+INSTALLER_LOG = "installer-log"
+"""The kind of the report."""
+PERCENT_PER_ROW = 10
+
+
+@frozen(eq=False)
+class InstallerLogReports:
+    fleet: Fleet
+    runner: Operations
+    identity: MachineIdentity
+    _rows: RateLimit = field(init=False, factory=lambda: RateLimit(burst=20, seconds=60))
+    """Limits the activity rows, because machines can cause any number of them."""
+
+    async def report(self, active: ActiveHost, body: bytes, address: str) -> None:
+        """Raises `MachineRefused` if the sender does not run the installer of this operation."""
+        host, operation = active.host, active.operation
+        if not self._is_installer(active, address):
+            raise MachineRefused(f"{address} does not run the installer of {host.hostname}")
+        text = clean_log(body)
+        log = parse_log(text)
+        before = parse_log(self.fleet.store.read(lambda db: installer_logs.of(db, operation.id)))
+        await self.fleet.change(lambda change: installer_logs.put(change.db, operation.id, text))
+        if (row := _news(host.id, before, log)) is not None and self._rows.allows(operation.id):
+            await self.fleet.note(row)
+        if log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
+            await self.runner.fail(operation.id, _no_answer(host.hostname, log))
+        elif log.error and host.state is State.INSTALLING:
+            await self.runner.fail(operation.id, _failure(host.hostname, log))
+
+    def _is_installer(self, active: ActiveHost, address: str) -> bool:
+        """Anyone with the host's MAC can get the relay's token, but only one machine got the answer file."""
+        if active.host.state is State.PXE_BOOTED:
+            return self.identity.foreign_sender(active.host, (), address) is None
+        answer = self.fleet.store.read(lambda db: operations.answer(db, active.operation.id))
+        is_running = active.host.state in (State.INSTALLING, State.INSTALLED)
+        return is_running and answer is not None and answer.address == address
+
+
+def _news(host_id: HostId, before: InstallerLog, log: InstallerLog) -> NewActivity | None:
+    if _row_number(log) <= _row_number(before):
+        return None
+    message = f"installer at {log.percent}%: {log.step}".removesuffix(": ")
+    return NewActivity(event=Event.INSTALLER_PROGRESS, message=message, host_id=host_id)
+
+
+def _row_number(log: InstallerLog) -> int:
+    return -1 if log.percent is None else log.percent // PERCENT_PER_ROW
+
+
+def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
+    return CannotInstall(
+        f"The installer got no answer file: {log.error}",
+        evidence=[f"The installer itself has not touched any disk of {hostname}, and waits in a shell."],
+        advice=[
+            "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
+            "server did not answer; another network card got its address first, and cannot reach provd; or "
+            "provd was not running.",
+            "Fix the cause, rebuild the host, and restart the machine.",
+        ],
+    )
+
+
+def _failure(hostname: str, log: InstallerLog) -> CannotInstall:
+    if log.wrote_nothing:
+        disks = f"It stopped before it wrote to a disk of {hostname}."
+    elif log.percent:
+        disks = f"It stopped at {log.percent}%, after it began to erase the selected disks of {hostname}."
+    else:
+        disks = f"Its log does not show whether it has changed the selected disks of {hostname}."
+    return CannotInstall(
+        f"The installer failed: {log.error}",
+        evidence=[disks],
+        advice=["Read the installer's log on the operation's page, fix the cause, and rebuild the host."],
+    )

@@ -1,0 +1,333 @@
+"""Gives installers their answer file and their first-boot script.
+
+Machines are untrusted. A MAC is a name, not a proof. An answer file is sent only if an operator has started a
+rebuild of this host, and all later requests need the machine token in that file. Other requests raise
+`MachineRefused`, always with the same response, and change nothing.
+
+The answer file makes the installer erase disks. **Disarm first, send second**: it is sent only after the
+transaction that changes the host to `installing` is on disk, and in that state no machine gets an installer.
+After a crash in between, the machine waits with an unchanged disk.
+"""
+
+from collections.abc import Awaitable, Callable
+from datetime import timedelta
+
+import trio
+from attrs import evolve
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.installer.answer import build_answer, management_mac
+from provd.baremetal.installer.answer_schema import validation_errors
+from provd.baremetal.installer.answer_server import answer_server
+from provd.baremetal.installer.first_boot import build_first_boot_script
+from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.installer.reports import (
+    SystemInfo,
+    parse_system_info,
+)
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerType, ServerTypes
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import best_label
+from provd.domain.baremetal.machine_contacts import Contact, Hop
+from provd.domain.errors import CannotInstall, Invalid, MachineRefused
+from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
+from provd.domain.lifecycle import Boots, Fact, State
+from provd.domain.text import wording
+from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line
+from provd.operations.runner import Operations
+from provd.provisioning.callbacks.active_host import (
+    ActiveHost,
+    active_host,
+    authenticated_host,
+    registered_host,
+)
+from provd.provisioning.callbacks.disk_reports import DiskReports
+from provd.provisioning.callbacks.guest_check import GuestCheck
+from provd.provisioning.callbacks.identity_check import MachineIdentity
+from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
+from provd.provisioning.callbacks.new_system_reports import NewSystemReports
+from provd.proxmox.context import OperationContext
+from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.ssh.temporary_key import KEY_LIVES
+from provd.store import hosts, operations
+from provd.store.baremetal import disk_selections, first_networks, hardware, identities
+from provd.store.database import now
+from provd.store.host_changes import Change, Fleet
+from provd.store.operations import ServedAnswer
+from provd.system.keys import Seal
+from provd.system.rate_limit import RateLimit
+
+RESEND_FOR = timedelta(minutes=2)
+RESEND_TIMES = 3
+"""The response can get lost. The installer requests it once, but an operator can restart it."""
+
+SCRIPT_FOR = timedelta(minutes=5)
+"""How long after the answer file the installer can download the first-boot script. It does so at once, and
+shows the URL on its console."""
+
+
+class InstallerRequests:
+    def __init__(
+        self,
+        config: Config,
+        server_types: ServerTypes,
+        fleet: Fleet,
+        runner: Operations,
+        seal: Seal,
+        installer_access: InstallerAccess,
+        heard: Callable[[Contact], None],
+        mac_of: Callable[[str], Mac | None],
+        other_sender: Callable[[str, Mac], Mac | None],
+        clock_difference: Callable[[], Awaitable[timedelta | None]],
+        members: MemberMachines,
+        disks: DiskReports,
+        guests: GuestCheck,
+    ) -> None:
+        """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
+        self._guests = guests
+        self._config = config
+        self._server_types = server_types
+        self._fleet = fleet
+        self._runner = runner
+        self._seal = seal
+        self._installer_access = installer_access
+        self._heard = heard
+        self._mac_of = mac_of
+        self._clock_difference = clock_difference
+        self._refusals = RateLimit(burst=5, seconds=60)
+        """Limits the activity rows, because machines can cause any number of them."""
+        self.identity = MachineIdentity(fleet, config.server.public_url, other_sender, members)
+        self.disks = disks
+        self._parsers = trio.CapacityLimiter(1)
+        """One thread parses untrusted JSON, so that any number of large bodies cannot block the daemon."""
+        self.tokens = MachineTokens(fleet, seal)
+        self.reports = NewSystemReports(fleet, runner, self.tokens, disks, heard, self._parsers)
+
+    async def answer(self, body: bytes, address: str, authorization: str | None = None) -> bytes:
+        """The answer file for the machine that sent `body`. The installer is no longer offered when this
+        returns.
+
+        New installers send the token from the ISO of the operation in `authorization`. Raises `BadDocument`,
+        and `MachineRefused` if the machine is not waiting for an installation.
+        """
+        machine = await trio.to_thread.run_sync(parse_system_info, body, limiter=self._parsers)
+        host = registered_host(self._fleet, [link.mac for link in machine.links])
+        if host is None:
+            for link in machine.links[:1]:
+                message = "an installer requested an answer file"
+                label = best_label(*machine.serials, machine.dmi.uuid)
+                self._heard(
+                    Contact(mac=link.mac, hop=Hop.ANSWER, message=message, address=address, label=label)
+                )
+            raise MachineRefused("no registered host has one of these MACs")
+        active = active_host(self._fleet, host.id)
+        if not self._installer_access.has_read(active.operation, authorization):
+            self._refused(host, f"{address} requested an answer file without the token from the ISO")
+            raise MachineRefused(f"not the bearer token of operation {active.operation.id}")
+        if sender := self.identity.foreign_sender(host, [link.mac for link in machine.links], address):
+            reason = f"the request came from the network card {sender}, which is not in {host.hostname}"
+            self._refused(host, f"{address} requested an answer file", reason)
+            raise MachineRefused(reason)
+        served = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
+        if served is not None and served.machine != machine.digest:
+            await self.identity.refuse_second(host, served, machine.identity, address)
+        if self._may_be_answered(host, State.INSTALLING):
+            return await self._answer_again(active, served, address)
+        if self._may_be_answered(host, State.PXE_BOOTED):
+            await self.check_state()
+            await self.identity.check_known(host, machine.identity, address)
+            if reason := await self._guests.objection(active.operation):
+                self._refused(host, f"{address} requested an answer file", reason)
+                raise MachineRefused(reason)
+            return await self._answer_once(active, machine, address)
+        self._refused(host, f"{address} requested an answer file")
+        raise MachineRefused(f"{host.hostname} is {host.state}")
+
+    async def check_state(self) -> None:
+        """Before an erasure. Pauses all operations and raises `MachineRefused` if provd may be outdated."""
+        await self._fleet.authority.look()
+        if reason := self._fleet.authority.refusal or await self._clock_problem():
+            await self._runner.pause(reason)
+            raise MachineRefused(reason)
+
+    async def _clock_problem(self) -> str:
+        """A VM that was rolled back while it ran has an old clock, and does not know what happened since."""
+        difference = await self._clock_difference()
+        if difference is None or abs(difference) <= CLOCK_TOLERANCE:
+            return ""
+        apart = wording.duration(abs(difference).total_seconds())
+        return f"the clock of provd's machine differs from the cluster's by {apart}"
+
+    async def _answer_once(self, active: ActiveHost, machine: SystemInfo, address: str) -> bytes:
+        host, operation = active.host, active.operation
+        server = answer_server(self._config)
+        api = f"{server.url}/api/hosts/{host.id}"
+        selection = await self.disks.for_answer(active)
+        try:
+            options = evolve(host.options, disks=selection.names)
+            name = OperationContext(fleet=self._fleet, operation=operation).node
+            plan = make_plan(
+                self._config, self._server_type(host), evolve(host, hostname=name, options=options)
+            )
+            nic = management_mac(plan, machine, host.mac)
+            answer = build_answer(
+                plan,
+                machine,
+                boot_mac=host.mac,
+                webhook_url=f"{api}/installed",
+                webhook_token=self.tokens.machine(operation),
+                first_boot_url=f"{api}/first-boot-script?token={self.tokens.script(operation).reveal()}",
+                fingerprint=server.fingerprint,
+                disks=selection,
+            )
+            if wrong := validation_errors(answer, machine.installer):
+                raise CannotInstall(f"the installer would reject the answer file: {'; '.join(wrong)}")
+        except (CannotInstall, Invalid) as exc:
+            # The rebuild goes on: anyone can send a request with this MAC.
+            self._refused(host, f"{address} requested an answer file", str(exc))
+            raise MachineRefused(str(exc)) from exc
+
+        doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
+
+        def disarm(change: Change) -> None:
+            # Check again inside the transaction: only one of several parallel requests succeeds.
+            armed = self._may_be_answered(hosts.get(change.db, host.id), State.PXE_BOOTED)
+            if not armed or not operations.get(change.db, operation.id).active:
+                raise MachineRefused(f"{host.hostname} is no longer waiting for an answer file")
+            if self.disks.selection(change.db, active).seen != selection.seen:
+                raise MachineRefused(f"the disks of {host.hostname} have just changed")
+            disk_selections.put(change.db, operation.id, selection)
+            if doubt is not None:
+                change.note(
+                    NewActivity(
+                        event=Event.HOST_ROUTE_DOUBTFUL, message=doubt, level=Level.WARNING, host_id=host.id
+                    )
+                )
+            change.fact(
+                host.id,
+                Fact.ANSWER_SENT,
+                f"answer file sent to {address}: {describe_machine(machine)}",
+            )
+            hardware.keep(change.db, host.id, machine.hardware, change.at)
+            identities.update(change.db, host.id, lambda known: known.after_request(machine.identity))
+            operations.keep_answer(
+                change.db,
+                operation.id,
+                sealed=self._seal.seal(answer.encode(), answer_context(operation)),
+                address=address,
+                machine=machine.digest,
+                management_mac=nic,
+                at=change.at,
+            )
+
+        await self._fleet.change(disarm)
+        self._report(host, Hop.ANSWER, "the installer got its answer file", address)
+        return answer.encode()
+
+    async def _answer_again(self, active: ActiveHost, served: ServedAnswer | None, address: str) -> bytes:
+        """Repeat the response for the same machine a few times within a short time, in case it was lost."""
+        operation = active.operation
+        if (
+            served is None
+            or served.address != address
+            or served.times >= RESEND_TIMES
+            or abs(now() - served.at) > RESEND_FOR  # the clock may have changed
+        ):
+            self._refused(active.host, f"{address} requested an answer file again")
+            raise MachineRefused(f"{active.host.hostname} already has its answer file")
+
+        def count(change: Change) -> None:
+            if not self._may_be_answered(hosts.get(change.db, active.host.id), State.INSTALLING):
+                raise MachineRefused(f"{active.host.hostname} is no longer being installed")
+            operations.count_answer(change.db, operation.id)
+            change.fact(active.host.id, Fact.ANSWER_SENT, "the same answer sent once more")
+
+        await self._fleet.change(count)
+        return self._seal.open(served.sealed, answer_context(operation))
+
+    def first_boot_script(self, host_id: HostId, token: Secret, address: str) -> bytes:
+        """The first-boot script, which the installer downloads before it changes the disk.
+
+        It contains the machine token, so it is sent only to the address that got the answer file, for a short
+        time.
+        """
+        active = authenticated_host(self._fleet, host_id, token, self.tokens.script)
+        answer = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
+        key = self._fleet.store.read(lambda db: operations.key(db, active.operation.id))
+        if (
+            active.host.state is not State.INSTALLING
+            or answer is None
+            or answer.address != address
+            or abs(now() - answer.at) > SCRIPT_FOR
+            or key is None
+        ):
+            self._refused(active.host, f"{address} requested the first-boot script")
+            raise MachineRefused(
+                "only the installer that has just got its answer file can get the first-boot script"
+            )
+        self._report(
+            active.host, Hop.FIRST_BOOT_SCRIPT, "the installer fetched the first-boot script", address
+        )
+        return build_first_boot_script(
+            phone_home_url=f"{self._config.server.public_url}/api/hosts/{host_id}/phone-home",
+            token=self.tokens.machine(active.operation),
+            public_key_line=key.public_line,
+            key_expires=answer.at + KEY_LIVES,
+            gpu=self._server_type(active.host).gpu,
+            hostname=active.host.hostname,
+            network_entries=self.disks.network_entries(active),
+            ssh_port=self._config.ssh.port,
+            network=self._fleet.store.read(lambda db: first_networks.of(db, active.operation.id)),
+        )
+
+    def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
+        self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
+
+    def _may_be_answered(self, host: Host, state: State) -> bool:
+        """Whether the host is in `state` and its operation has not ended."""
+        if state is State.PXE_BOOTED and self._fleet.boots(host) is not Boots.INSTALLER:
+            return False
+        return host.state is state and not self._fleet.withholds(host.id)
+
+    def _refused(self, host: Host, what: str, reason: str = "") -> None:
+        if not self._refusals.allows(host.id):
+            return
+        self._fleet.note_soon(
+            NewActivity(
+                event=Event.MACHINE_TURNED_AWAY,
+                message=f"{what} and was rejected: {reason or f'{host.hostname} is {host.state}'}",
+                level=Level.WARNING,
+                host_id=host.id,
+            )
+        )
+
+    def _server_type(self, host: Host) -> ServerType:
+        server_type = self._server_types.of(host)
+        if server_type is None:
+            raise CannotInstall(f"server type {host.server_type!r} not found in server-types.yaml")
+        return server_type
+
+
+def route_warning(machine: SystemInfo, wanted: Mac, asked_from: Mac | None) -> str | None:
+    """A warning if the installer may select another management NIC.
+
+    With DHCP it uses the one with the default route. That is often the one that sent the request, but provd
+    cannot know.
+    """
+    if asked_from is None or asked_from == wanted:
+        return None
+    names = {link.mac: one_line(f"{link.name} ({link.mac})", 60) for link in machine.links}
+    if asked_from not in names:
+        return None  # the address of a router
+    return (
+        f"the installer asked from {names[asked_from]}, not from the management NIC {names[wanted]}: if "
+        f"the default route is not on {names[wanted]}, this rebuild fails after the installation. Give the "
+        "host a static address, or connect only that NIC to a network with a gateway"
+    )
+
+
+def describe_machine(machine: SystemInfo) -> str:
+    release = wording.release(machine.release)
+    return one_line(f"{machine.dmi.product_name or 'a machine'}, {machine.product} {release}")

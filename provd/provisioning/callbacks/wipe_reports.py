@@ -1,0 +1,218 @@
+"""Decides which disks a machine erases, and records what it reports about them.
+
+The machine runs the live system (its tasks/wipe.sh). It repeats what it consists of until
+provd names the disks to erase. **Record first, answer second**: the order is saved before it is sent. Only
+the same start of the live system gets it again, in case the response was lost.
+"""
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
+
+from attrs import Factory, evolve, frozen
+
+from provd import __version__
+from provd.baremetal.installer.reports import LiveInfo, parse_live_info
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import Match, compare
+from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk
+from provd.domain.errors import MachineRefused
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import Fact
+from provd.domain.text.untrusted_json import one_line
+from provd.provisioning.callbacks.active_host import ActiveHost
+from provd.provisioning.callbacks.identity_check import MachineIdentity
+from provd.store import hosts, operations
+from provd.store.baremetal import identities, wipes
+from provd.store.database import now
+from provd.store.host_changes import Change, Fleet
+from provd.system.rate_limit import RateLimit
+
+WAIT = "wait\n"
+WRITE_EVERY = timedelta(seconds=30)
+LOG_EVERY = 10
+"""Percent."""
+REPORTED = {
+    str(state): state
+    for state in (
+        *(DiskState.WAITING, DiskState.ERASING, DiskState.VERIFYING),
+        *(DiskState.ERASED, DiskState.FAILED),
+    )
+}
+
+
+@frozen(eq=False)
+class WipeReports:
+    fleet: Fleet
+    identity: MachineIdentity
+    check_state: Callable[[], Awaitable[None]]
+    """Raises `MachineRefused` if provd may have an old database."""
+    _refusals: RateLimit = Factory(lambda: RateLimit(burst=5, seconds=60))
+
+    async def report(self, active: ActiveHost, kind: str, body: bytes, address: str) -> str:
+        """The response to the live system. Raises `MachineRefused`, which ends its task."""
+        match kind:
+            case "disks":
+                return await self._order(active, parse_live_info(body), address)
+            case "erasing":
+                await self._progress(active, body.decode(errors="replace"))
+                return "noted\n"
+        raise MachineRefused(f"{kind!r} is not a report of a disk erasure")
+
+    # --- before anything is erased ---
+
+    async def _order(self, active: ActiveHost, info: LiveInfo, address: str) -> str:
+        host, operation = active.host, active.operation
+        if operation.paused or self.fleet.authority.refusal:
+            return WAIT
+        self.check_machine(host, info, address)
+        wipe = self.fleet.store.read(lambda db: wipes.get(db, operation.id))
+        if wipe.ordered_at is not None:
+            # The order has the names of the disks, which can change, for example when one is plugged in.
+            same = wipe == wipe.met(info.identity, info.boot, info.wiped_disks)
+            if not same or any(disk.started_at for disk in wipe.disks):
+                raise MachineRefused("it was told to erase its disks, or had other disks then")
+            return order(wipe)
+        await self.identity.check_no_member(host, info.identity, address)
+        try:
+            await self.check_state()
+        except MachineRefused:  # all operations are paused now
+            return WAIT
+
+        def write(change: Change) -> str:
+            current = operations.active_on(change.db, host.id)
+            if current is None or current.id != operation.id or current.paused or current.cleaning_up:
+                return WAIT
+            before = wipes.get(change.db, operation.id)
+            after = before.met(info.identity, info.boot, info.wiped_disks)
+            if before.boot != after.boot:
+                change.note(_describe_machine(host, after))
+            if after.needs_decision or host.id in self.fleet.starting:
+                if after != before:
+                    wipes.put(change.db, operation.id, after)
+                    if after.needs_decision:
+                        change.note(_ask(host, after))
+                return WAIT
+            after = evolve(after, ordered_at=change.at, heard_at=change.at, provd=__version__)
+            wipes.put(change.db, operation.id, after)
+            named = after.described(DiskState.WAITING)
+            hosts.set_layout(change.db, host.id, None)
+            change.fact(host.id, Fact.ERASED, f"the machine was told to erase {named}")
+            return order(after)
+
+        answer = await self.fleet.change(write)
+        if host.id in self.fleet.disarmed:  # cancelled or paused meanwhile
+            raise MachineRefused(f"{operation.noun} {operation.id} has ended")
+        return answer
+
+    def check_machine(self, host: Host, info: LiveInfo, address: str) -> None:
+        """Raises `MachineRefused` if this is not the machine of `host`. Anyone can have its MAC."""
+        links = [link.mac for link in info.links]
+        known = self.fleet.store.read(lambda db: identities.get(db, host.id)).known
+        if host.mac not in links:
+            problem = f"has no network card {host.mac}"
+        elif sender := self.identity.foreign_sender(host, links, address):
+            problem = f"sent its request from the network card {sender}, which is not in {host.hostname}"
+        elif compare(known, info.identity) is Match.OTHER and known is not None:
+            problem = f"is another machine: {info.identity.described}. {host.hostname} is {known.described}"
+        else:
+            return
+        if self._refusals.allows(host.id):
+            message = f"{address} runs the live system, but {problem}. None of its disks was changed"
+            self.fleet.note_soon(
+                NewActivity(
+                    event=Event.HOST_OTHER_MACHINE, message=message, level=Level.WARNING, host_id=host.id
+                )
+            )
+        raise MachineRefused(problem)
+
+    # --- while the disks are erased ---
+
+    async def _progress(self, active: ActiveHost, text: str) -> None:
+        """One line for each disk: `sda erasing 37 overwrite`."""
+        operation_id = active.operation.id
+        told = dict(line.split(" ", 1) for line in text.splitlines() if " " in line)
+
+        def after(wipe: Wipe) -> Wipe:
+            at = now()
+            disks = tuple(_after(disk, told.get(disk.kernel_name, ""), at) for disk in wipe.disks)
+            is_news = disks != wipe.disks or wipe.heard_at is None or at - wipe.heard_at > WRITE_EVERY
+            return evolve(wipe, disks=disks, heard_at=at) if is_news else wipe
+
+        before = self.fleet.store.read(lambda db: wipes.get(db, operation_id))
+        if before.ordered_at is None:
+            raise MachineRefused("it was not told to erase a disk")
+        if after(before) == before:
+            return
+
+        def write(change: Change) -> None:
+            before = wipes.get(change.db, operation_id)
+            wipes.put(change.db, operation_id, found := after(before))
+            for old, new in zip(before.disks, found.disks, strict=True):
+                if (message := _progress_message(old, new)) is not None:
+                    failed = new.state is DiskState.FAILED
+                    change.note(
+                        NewActivity(
+                            event=Event.WIPE_DISK_FAILED if failed else Event.WIPE_DISK,
+                            message=message,
+                            level=Level.ERROR if failed else Level.INFO,
+                            host_id=active.host.id,
+                            operation_id=operation_id,
+                        )
+                    )
+
+        await self.fleet.change(write)
+
+
+def order(wipe: Wipe) -> str:
+    """The names of the disks as the kernel of that start has them."""
+    chosen = wipe.in_state(DiskState.WAITING)
+    return " ".join(["erase", *(disk.kernel_name for disk in chosen)]) + "\n"
+
+
+def _after(disk: WipedDisk, line: str, at: datetime) -> WipedDisk:
+    state, _, rest = line.partition(" ")
+    percent, _, text = rest.partition(" ")
+    if disk.state is DiskState.KEPT or state not in REPORTED or not percent.isdecimal():
+        return disk
+    if REPORTED[state] is DiskState.ERASED and not text:  # The certificate would make up a method.
+        return disk
+    return disk.after(REPORTED[state], min(int(percent[:4]), 100), one_line(text, 200), at)
+
+
+def _progress_message(old: WipedDisk, new: WipedDisk) -> str | None:
+    """What to log about a disk. None: nothing."""
+    if old.state is new.state and old.percent // LOG_EVERY == new.percent // LOG_EVERY:
+        return None
+    match new.state:
+        case DiskState.ERASING if old.state is new.state:
+            return f"{new.device}: {new.percent}% erased"
+        case DiskState.ERASING:
+            return f"erasing {new.described}: {new.method}"
+        case DiskState.VERIFYING:
+            return f"verifying {new.device}"
+        case DiskState.ERASED:
+            doubt = f", but {new.detail}" if new.detail else ""
+            return f"erased {new.described}: {new.method}, verified by samples{doubt}"
+        case DiskState.FAILED:
+            return f"{new.described} was not erased: {new.detail}"
+    return None
+
+
+def _describe_machine(host: Host, wipe: Wipe) -> NewActivity:
+    machine = wipe.machine.described if wipe.machine is not None else "unknown"
+    disks = wipe.described(*DiskState) or "none"
+    message = f"the machine runs the live system: {machine}; disks: {disks}"
+    return NewActivity(event=Event.WIPE_MACHINE, message=message, host_id=host.id)
+
+
+def _ask(host: Host, wipe: Wipe) -> NewActivity:
+    new = wipe.described(DiskState.UNDECIDED)
+    message = (
+        f"{host.hostname} has disks that are not confirmed yet: {new}"
+        if new
+        else f"{host.hostname} has none of the disks to erase"
+    )
+    advice = "Select the disks to erase on the page of the operation. Nothing is erased until then"
+    return NewActivity(
+        event=Event.WIPE_UNDECIDED, message=f"{message}. {advice}", level=Level.WARNING, host_id=host.id
+    )

@@ -1,0 +1,50 @@
+"""Chooses names and addresses for new hosts that have none."""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+from itertools import count
+
+from provd.domain.errors import Conflict
+from provd.domain.hosts import AddressPool, HostOptions, IPAddress, StaticAddress
+from provd.store import hosts
+from provd.store.cluster import node_machines
+from provd.store.database import Db
+
+
+class Allocator:
+    """For one transaction. It reads what is taken once, and each search continues where the last ended."""
+
+    def __init__(self, db: Db, names: Sequence[str] = (), options: Sequence[HostOptions] = ()) -> None:
+        """`names` and `options` are those that the operator gives to hosts in this transaction."""
+        self._db = db
+        self._given_names = names
+        self._given_options = options
+        self._numbers: dict[str, Iterator[int]] = {}
+        self._pools: dict[AddressPool, Iterator[IPAddress]] = {}
+
+    def hostname(self, prefix: str) -> str:
+        numbers = self._numbers.setdefault(prefix, count(1))
+        name = next(name for n in numbers if (name := f"{prefix}{n}") not in self._taken_names)
+        self._taken_names.add(name)
+        return name
+
+    def address(self, pool: AddressPool) -> StaticAddress:
+        """Raises `Conflict` if all are taken."""
+        for ip in self._pools.setdefault(pool, pool.addresses()):
+            if ip not in self._taken_addresses:
+                self._taken_addresses.add(ip)
+                return pool.static(ip)
+        raise Conflict(f"all addresses from {pool.first.ip} to {pool.last} are taken")
+
+    @cached_property
+    def _taken_names(self) -> set[str]:
+        members = (one.name.lower() for one in node_machines.current(self._db))
+        return {*hosts.hostnames(self._db), *self._given_names, *members}
+
+    @cached_property
+    def _taken_addresses(self) -> set[IPAddress]:
+        """Those that hosts have now, or will have after their next rebuild."""
+        everyone = hosts.everyone(self._db)
+        options = (*(host.options for host in everyone), *self._given_options)
+        static = (one.address.cidr.ip for one in options if one.address is not None)
+        return {*static, *(host.ip for host in everyone if host.ip is not None)}

@@ -1,0 +1,157 @@
+"""Compares a list of host definitions with the registered hosts, and changes all of them together.
+
+A plan is the same change, rolled back, so it shows exactly what `apply` does. Neither starts a rebuild or
+removes a host.
+"""
+
+import hashlib
+import json
+from collections.abc import Iterator, Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.baremetal.identity import best_label
+from provd.domain.errors import Conflict, Problem, Refused
+from provd.domain.hosts import Host
+from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.register import HostDefinition, HostRegistry
+from provd.store import hosts
+from provd.store.baremetal import identities
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.store.host_options import options_to_json
+
+Values = Mapping[str, object]
+
+
+@frozen(kw_only=True)
+class HostsFile:
+    """The definitions of hosts, for example from a YAML file."""
+
+    hosts: tuple[HostDefinition, ...]
+
+    def validation_errors(self) -> Iterator[Problem]:
+        seen = set()
+        for number, host in enumerate(self.hosts):
+            if host.mac in seen:
+                yield ("hosts", number, "mac"), f"{host.mac} is used twice"
+            seen.add(host.mac)
+
+
+@frozen
+class FieldChange:
+    name: str
+    before: object
+    after: object
+
+
+@frozen(kw_only=True)
+class HostChange:
+    hostname: str
+    is_new: bool
+    fields: Sequence[FieldChange] = ()
+    problem: str = ""
+    """Why it is not possible."""
+
+
+@frozen(kw_only=True)
+class Plan:
+    changes: Sequence[HostChange]
+    """Hosts that stay as they are have none."""
+    unlisted: Sequence[str]
+    """Registered hosts without a definition. They also stay as they are."""
+
+    @property
+    def id(self) -> str:
+        """Equal plans have equal ids."""
+        return hashlib.sha256(repr(self.changes).encode()).hexdigest()[:16]
+
+
+class _RollBack(Exception):
+    def __init__(self, plan: Plan) -> None:
+        self.plan = plan
+
+
+@frozen
+class DeclaredHosts:
+    registry: HostRegistry
+    fleet: Fleet
+
+    async def plan(self, definitions: Sequence[HostDefinition], by: str) -> Plan:
+        def write(change: Change) -> None:
+            raise _RollBack(self._write(change, definitions, by))
+
+        try:
+            await self.fleet.change(write)
+        except _RollBack as done:
+            return done.plan
+        raise AssertionError
+
+    async def apply(self, definitions: Sequence[HostDefinition], by: str, plan_id: str | None = None) -> Plan:
+        """All changes or none. Raises `Conflict` if one is impossible, or if they are not those of the plan
+        `plan_id`."""
+
+        def write(change: Change) -> Plan:
+            plan = self._write(change, definitions, by)
+            if problems := [f"{one.hostname}: {one.problem}" for one in plan.changes if one.problem]:
+                raise Conflict(f"nothing has changed. {'; '.join(problems)}")
+            if plan_id not in (None, plan.id):
+                raise Conflict(
+                    "nothing was changed: the hosts have changed since the plan. Run `provd apply` again"
+                )
+            return plan
+
+        return await self.fleet.change(write)
+
+    def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> Plan:
+        listed = {definition.mac for definition in definitions}
+        unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
+        names = [one.hostname for one in definitions if one.hostname]
+        allocator = Allocator(change.db, names, [one.options for one in definitions])
+        changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
+        return Plan(changes=[one for one in changes if one.fields or one.problem], unlisted=unlisted)
+
+    def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
+        host = next(iter(hosts.find_by_mac(change.db, [wanted.mac])), None)
+        before = flat(define(change.db, host)) if host is not None else {}
+        try:
+            if host is None:
+                after = self.registry.add(change, wanted, by, allocator)
+            else:
+                after = self.registry.update(change, host, wanted, by)
+        except Refused as exc:
+            name = host.hostname if host is not None else wanted.hostname or str(wanted.mac)
+            return HostChange(hostname=name, is_new=host is None, problem=str(exc))
+        fields = list(differences(before, flat(define(change.db, after))))
+        return HostChange(hostname=after.hostname, is_new=host is None, fields=fields)
+
+
+def define(db: Db, host: Host) -> Values:
+    """The definition of a registered host, as plain values without empty ones."""
+    identity = identities.get(db, host.id)
+    serial = None
+    if identity.confirmed and identity.known is not None:
+        serial = best_label(*identity.known.serials, identity.known.uuid)
+    found = {
+        "hostname": host.hostname,
+        "mac": str(host.mac),
+        "server_type": host.server_type,
+        "serial": serial,
+        "protected": host.protected,
+        "options": json.loads(options_to_json(host.options)),
+    }
+    return {name: value for name, value in found.items() if value}
+
+
+def flat(values: Values, prefix: str = "") -> dict[str, object]:
+    """`{"options": {"raid": "raid1"}}` becomes `{"options.raid": "raid1"}`."""
+    found: dict[str, object] = {}
+    for name, value in values.items():
+        found |= flat(value, f"{prefix}{name}.") if isinstance(value, Mapping) else {prefix + name: value}
+    return found
+
+
+def differences(before: Values, after: Values) -> Iterator[FieldChange]:
+    for name in dict.fromkeys([*before, *after]):
+        if before.get(name) != after.get(name):
+            yield FieldChange(name, before.get(name), after.get(name))

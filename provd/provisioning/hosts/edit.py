@@ -1,0 +1,214 @@
+"""Changes what an operator entered about a host. Nothing changes on the machine."""
+
+from collections.abc import Iterator
+from typing import Annotated
+
+from attrs import evolve, frozen
+
+from provd.baremetal.installer.plan import make_plan
+from provd.config.fields import Disk
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.identity import Identity, parse_label
+from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
+from provd.provisioning.preflight import address_conflicts
+from provd.proxmox.access import ClusterAccess
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.baremetal import boot_once, identities
+from provd.store.cluster import node_machines
+from provd.store.database import Db
+from provd.store.guests import infrastructure_guests
+from provd.store.host_changes import Change, Fleet
+from provd.store.host_os import config_backup
+from provd.store.updates import rollouts
+
+
+@frozen(kw_only=True)
+class HostEdit:
+    """What is left out stays as it is."""
+
+    hostname: Annotated[str, parse_hostname] | None = None
+    mac: Mac | None = None
+    server_type: str | None = None
+    serial: Annotated[Identity, parse_label] | None = None
+    """The machine's serial number or UUID. provd then installs no other machine."""
+    address: StaticAddress | None = None
+    dhcp: bool = False
+    """Remove the static address."""
+    disks: tuple[Disk, ...] | None = None
+    """The disks to install on. An empty list: those of the server type."""
+
+
+@frozen(kw_only=True, eq=False)
+class HostEditor:
+    config: Config
+    server_types: ServerTypes
+    access: ClusterAccess
+    fleet: Fleet
+
+    async def edit(self, host_id: HostId, wanted: HostEdit, by: str) -> Host:
+        """Saves all or nothing. Raises `Invalid` with the field, and `Conflict` if the host is busy."""
+
+        def write(change: Change) -> Host:
+            db = change.db
+            old = hosts.get(db, host_id)
+            new, identity = _edited(old, wanted), identities.get(db, host_id)
+            changes = list(_differences(old, new))
+            if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
+                changes.append(f"machine {wanted.serial.described}")
+                identities.put(db, host_id, evolve(identity, known=wanted.serial, confirmed=True))
+            if not changes:
+                return old
+            self._check(db, old, new)
+            hosts.rename(db, host_id, new.hostname)
+            hosts.set_mac(db, host_id, new.mac)
+            hosts.set_server_type(db, host_id, new.server_type)
+            hosts.set_options(db, host_id, new.options)
+            message = f"edited by {by}: {'; '.join(changes)}"
+            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
+            return hosts.get(db, host_id)
+
+        return await self.fleet.change(write)
+
+    def _check(self, db: Db, old: Host, new: Host) -> None:
+        _check_idle(db, old)
+        others = [one for one in hosts.everyone(db) if one.id != old.id]
+        members = node_machines.current(db)
+        if new.hostname != old.hostname:
+            self._check_can_rename(db, old, members)
+        if (new.hostname, new.mac) != (old.hostname, old.mac):
+            _check_unique(new, others)
+            _check_is_own_member(old, new, members)
+        if new.mac != old.mac and boot_once.find(db, old.id) is not None:
+            raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
+        if new.options.address != old.options.address:
+            _check_address(new, others, members)
+            _check_occupants(db, new, self.config.server.public_url)
+        server_type = self.server_types.of(new)
+        if server_type is None:
+            known = ", ".join(sorted(self.server_types.current)) or "none"
+            raise Invalid(f"there is no server type {new.server_type!r}. Known: {known}", "server_type")
+        make_plan(self.config, server_type, new)
+        leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
+        if leaves and self.access.joins(old) and _namesake(old, members) is not None:
+            raise Invalid(
+                f"{old.hostname} is in the cluster, and hosts of the type {new.server_type} are not. "
+                "Remove it from the cluster first",
+                "server_type",
+            )
+
+    def _check_can_rename(self, db: Db, host: Host, members: list[MemberMachine]) -> None:
+        """provd finds a member, and with it its guests, by the name of the host."""
+        member = _namesake(host, members)
+        if member is not None:
+            is_member = not member.machine.links or member.machine.has(host.mac)
+        else:
+            is_member = not members and host.state is not State.REGISTERED and self.access.joins(host)
+        if is_member:
+            raise Invalid(
+                f"{host.hostname} is in the cluster, and Proxmox VE cannot rename one. Remove it from the "
+                "cluster, then add it again under the new name, which erases its system disk",
+                "hostname",
+            )
+        if (
+            host.retry_until
+            or config_backup.pinned(db, host.id) is not None
+            or unfinished_steps.of(db, host.id)
+        ):
+            raise Invalid(
+                f"the last rebuild of {host.hostname} is not complete, and needs this name", "hostname"
+            )
+
+
+def _edited(host: Host, wanted: HostEdit) -> Host:
+    if wanted.dhcp and wanted.address is not None:
+        raise Invalid("choose either DHCP or a static address", "address")
+    options = evolve(
+        host.options,
+        address=None if wanted.dhcp else wanted.address or host.options.address,
+        disks=host.options.disks if wanted.disks is None else wanted.disks or None,
+    )
+    return evolve(
+        host,
+        hostname=wanted.hostname or host.hostname,
+        mac=wanted.mac or host.mac,
+        server_type=wanted.server_type or host.server_type,
+        options=options,
+    )
+
+
+def _differences(old: Host, new: Host) -> Iterator[str]:
+    before, after = _described(old), _described(new)
+    return (f"{name} {before[name]} becomes {after[name]}" for name in before if before[name] != after[name])
+
+
+def _described(host: Host) -> dict[str, str]:
+    address = host.options.address
+    return {
+        "name": host.hostname,
+        "MAC address": str(host.mac),
+        "server type": host.server_type,
+        "address": f"{address.cidr} via {address.gateway} (DNS {address.dns})" if address else "from DHCP",
+        "disks": ", ".join(host.options.disks or ["default"]),
+    }
+
+
+def _namesake(host: Host, members: list[MemberMachine]) -> MemberMachine | None:
+    return next((one for one in members if one.is_called(host.hostname)), None)
+
+
+def _check_idle(db: Db, host: Host) -> None:
+    if (busy := operations.busy(db, host)) is not None:
+        raise Conflict(busy)
+    renewal = rollouts.latest(db)
+    if renewal and renewal.active and any(one.host_id == host.id and not one.done for one in renewal.turns):
+        page = "Cluster" if renewal.kind is Kind.REBUILD else "Updates"
+        raise Conflict(f"{host.hostname} waits for its {renewal.kind}: leave it out on the page {page} first")
+
+
+def _check_unique(host: Host, others: list[Host]) -> None:
+    for other in others:
+        if other.hostname.lower() == host.hostname.lower():
+            raise Invalid(f"the name {host.hostname} belongs to the host with {other.mac}", "hostname")
+        if other.mac == host.mac:
+            raise Invalid(f"{host.mac} belongs to the host {other.hostname}", "mac")
+
+
+def _check_is_own_member(old: Host, new: Host, members: list[MemberMachine]) -> None:
+    """Name and network card must mean one machine. Otherwise provd would check one and erase another."""
+    field = "hostname" if new.hostname != old.hostname else "mac"
+    for member in members:
+        named, has_card = member.is_called(new.hostname), member.machine.has(new.mac)
+        if has_card and not named:
+            raise Invalid(f"{new.mac} is a network card of {member}, and needs its name", field)
+        if named and member.machine.links and not has_card:
+            raise Invalid(f"{member} has no network card {new.mac}", field)
+
+
+def _check_occupants(db: Db, host: Host, public_url: str) -> None:
+    """The checks of an installation also look for machines that provd does not know."""
+    if (address := host.options.address) is None or address.cidr.ip == host.ip:
+        return
+    for one in address_conflicts.recorded(
+        address.cidr.ip, [host.mac], infrastructure_guests.get(db), public_url
+    ):
+        if one.is_certain:
+            raise Invalid(f"{one.address} is the address of {one.who}", "address.cidr")
+
+
+def _check_address(host: Host, others: list[Host], members: list[MemberMachine]) -> None:
+    if host.options.address is None:
+        return
+    wanted = host.options.address.cidr.ip
+    for other in others:
+        static = other.options.address
+        if wanted in (other.ip, static.cidr.ip if static else None, *(other.options.links or ())):
+            raise Invalid(f"{wanted} is the address of {other.hostname}", "address.cidr")
+    for member in members:
+        if str(wanted) in member.addresses and not member.is_called(host.hostname):
+            raise Invalid(f"{wanted} is the address of {member}", "address.cidr")

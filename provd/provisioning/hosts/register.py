@@ -1,0 +1,265 @@
+"""Registers, configures and removes hosts."""
+
+from typing import Annotated
+
+from attrs import Factory, evolve, frozen
+
+from provd.baremetal.installer.plan import make_plan
+from provd.baremetal.power.passwords import PowerPasswords, without_passwords
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerType, ServerTypes
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import HostIdentity, Identity, parse_label
+from provd.domain.cluster.recognition import recognize
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
+from provd.domain.lifecycle import BOOTS, Boots
+from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.server_type import IMPORTED, awaits_type
+from provd.store import hosts, operations
+from provd.store.baremetal import identities
+from provd.store.cluster import node_machines
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+
+
+@frozen(kw_only=True)
+class HostDefinition:
+    """What the operator decides about a host."""
+
+    mac: Mac
+    server_type: str
+    hostname: Annotated[str, parse_hostname] | None = None
+    """Default: its name in the cluster, or the prefix of the server type with the next free number."""
+    serial: Annotated[Identity, parse_label] | None = None
+    """The machine's serial number or UUID."""
+    protected: Annotated[str, parse_reason, str] | None = None
+    """Why the host must not be rebuilt."""
+    options: HostOptions = Factory(HostOptions)
+
+
+class HostRegistry:
+    def __init__(
+        self, config: Config, server_types: ServerTypes, fleet: Fleet, power_passwords: PowerPasswords
+    ) -> None:
+        self._config = config
+        self._server_types = server_types
+        self._fleet = fleet
+        self._power_passwords = power_passwords
+
+    async def register(self, wanted: HostDefinition, by: str) -> Host:
+        """Like `add`, in its own transaction."""
+        return await self._fleet.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
+
+    def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
+        """Raises `Invalid` if the host could not be installed, and `Conflict` if MAC or name are in use."""
+        server_type = self._server_type(wanted.server_type)
+        name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
+        if (imported := self._imported(change.db, wanted)) is not None:
+            hosts.set_mac(change.db, imported.id, wanted.mac)
+            hosts.set_options(change.db, imported.id, HostOptions())
+            return self.update(change, hosts.get(change.db, imported.id), wanted, by)
+        label = hosts.label_seen(change.db, wanted.mac)
+        options = without_passwords(wanted.options)
+        if options.address is None and server_type.addresses is not None:
+            options = evolve(options, address=allocator.address(server_type.addresses))
+        host = hosts.register(change.db, name, wanted.mac, wanted.server_type, options, change.at)
+        self._power_passwords.save(change.db, host, wanted.options)
+        make_plan(self._config, server_type, host)
+        if wanted.serial is not None:
+            identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
+        elif label:  # reported by the machine itself, so somebody has to confirm it
+            identities.put(change.db, host.id, HostIdentity(known=parse_label(label)))
+        found, doubt = node_machines.of_host(change.db, host), ""
+        if found is not None and not found.member.is_called(name):
+            doubt = f". It may be {found.member}: both have {found.evidence}"
+        change.note(
+            NewActivity(
+                event=Event.HOST_REGISTERED,
+                message=f"{name} registered by {by}: {wanted.mac}, {server_type.display_name}{doubt}",
+                level=Level.WARNING if doubt else Level.INFO,
+                host_id=host.id,
+            )
+        )
+        return self._protect(change, host, wanted.protected, by) if wanted.protected else host
+
+    def _imported(self, db: Db, wanted: HostDefinition) -> Host | None:
+        """The host that Connect has made of this machine, unless the owner has used or configured it."""
+        if wanted.server_type == IMPORTED or IMPORTED not in self._server_types.current:
+            return None
+        name = _fixed_name(db, evolve(wanted, hostname=None))
+        if name is None or name not in hosts.hostnames(db):
+            return None
+        host = hosts.named(db, name)
+        is_mac_free = all(one.id == host.id for one in hosts.find_by_mac(db, [wanted.mac]))
+        is_plain = evolve(host.options, disks=None) == HostOptions()
+        return host if is_mac_free and is_plain and awaits_type(db, self._server_types, host) else None
+
+    def update(self, change: Change, host: Host, wanted: HostDefinition, by: str) -> Host:
+        """Change only what differs. Without a `serial` or `protected`, the host keeps its own.
+
+        Raises `Conflict` for what cannot change, and `Invalid` if the host could not be installed.
+        """
+        if wanted.hostname not in (None, host.hostname):
+            raise Conflict(
+                f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: run "
+                f"`provd host edit {host.hostname} --name {wanted.hostname}`"
+            )
+        if wanted.server_type != host.server_type:
+            host = self._change_type(change, host, wanted.server_type, by)
+        options = wanted.options
+        if options.address is None and self._server_type(wanted.server_type).addresses is not None:
+            options = evolve(options, address=host.options.address)  # it got one from the pool
+        if options != host.options:
+            host = self._configure(change, host.id, options, by)
+        else:
+            self._power_passwords.save(change.db, host, wanted.options)
+        identity = identities.get(change.db, host.id)
+        if wanted.serial is not None and not identity.is_confirmed_as(wanted.serial):
+            identities.put(change.db, host.id, evolve(identity, known=wanted.serial, confirmed=True))
+            change.note(
+                NewActivity(
+                    event=Event.HOST_MACHINE_CONFIRMED,
+                    message=f"{by} entered the machine: {wanted.serial.described}",
+                    host_id=host.id,
+                )
+            )
+        if wanted.protected not in (None, host.protected):
+            host = self._protect(change, host, wanted.protected or "", by)
+        return host
+
+    def _server_type(self, key: str) -> ServerType:
+        found = self._server_types.current.get(key)
+        if found is None:
+            known = ", ".join(sorted(self._server_types.current)) or "none"
+            raise Invalid(
+                f"server type {key!r} not found in server-types.yaml; it has {known}", "server_type"
+            )
+        return found
+
+    def _change_type(self, change: Change, host: Host, key: str, by: str) -> Host:
+        server_type = self._server_type(key)
+        if (busy := operations.busy(change.db, host)) is not None:
+            raise Conflict(busy)
+        hosts.set_server_type(change.db, host.id, key)
+        change.note(
+            NewActivity(
+                event=Event.HOST_CONFIGURED,
+                message=f"server type changed by {by}: {server_type.display_name}",
+                host_id=host.id,
+            )
+        )
+        return self._checked(change, host.id)
+
+    async def ignore(self, mac: Mac, ignored: bool, by: str) -> None:
+        """Ignore a discovered machine, or show it again. Raises `NotFound`."""
+
+        def write(change: Change) -> None:
+            if not hosts.ignore_sighting(change.db, mac, ignored):
+                return
+            change.note(
+                NewActivity(
+                    event=Event.MACHINE_IGNORED if ignored else Event.MACHINE_UNIGNORED,
+                    message=f"unknown machine {mac} is {'ignored' if ignored else 'shown again'}: {by}",
+                )
+            )
+
+        await self._fleet.change(write)
+
+    async def configure(self, host_id: HostId, options: HostOptions, by: str) -> Host:
+        """Replace all options of a host. Raises `Invalid` if it could not be installed.
+
+        Boot options apply from the next network boot, the others from the next rebuild.
+        """
+        return await self._fleet.change(lambda change: self._configure(change, host_id, options, by))
+
+    def _configure(self, change: Change, host_id: HostId, options: HostOptions, by: str) -> Host:
+        hosts.set_options(change.db, host_id, without_passwords(options))
+        host = self._checked(change, host_id)
+        self._power_passwords.save(change.db, host, options)
+        change.note(
+            NewActivity(event=Event.HOST_CONFIGURED, message=f"options changed by {by}", host_id=host_id)
+        )
+        return host
+
+    def _checked(self, change: Change, host_id: HostId) -> Host:
+        host = hosts.get(change.db, host_id)
+        server_type = self._server_types.of(host)
+        if server_type is not None:
+            make_plan(self._config, server_type, host)
+        return host
+
+    async def protect(self, host_id: HostId, reason: str, by: str) -> Host:
+        """Block rebuilds; an empty `reason` allows them again. Raises `Conflict` during an operation."""
+        return await self._fleet.change(
+            lambda change: self._protect(change, hosts.get(change.db, host_id), reason, by)
+        )
+
+    def _protect(self, change: Change, host: Host, reason: str, by: str) -> Host:
+        if reason and (busy := operations.busy(change.db, host)) is not None:
+            raise Conflict(busy)
+        hosts.protect(change.db, host.id, reason)
+        change.note(
+            NewActivity(
+                event=Event.HOST_PROTECTED if reason else Event.HOST_UNPROTECTED,
+                message=f"protected by {by}: {reason}" if reason else f"protection removed by {by}",
+                host_id=host.id,
+            )
+        )
+        return hosts.get(change.db, host.id)
+
+    async def decide_machine(self, host_id: HostId, key: str, by: str, *, accept: bool) -> Host:
+        """Accept the machine with the identity `key` as this host, or dismiss it.
+
+        Raises `Conflict` if it no longer waits for a decision, or is installed already.
+        """
+
+        def write(change: Change) -> Host:
+            host = hosts.get(change.db, host_id)
+            if not accept and BOOTS[host.state] is not Boots.INSTALLER:
+                raise Conflict(f"{host.hostname} is {host.state}: cancel its operation instead")
+            machine = identities.decide(change.db, host_id, key, accept=accept)
+            change.note(
+                NewActivity(
+                    event=Event.HOST_MACHINE_CONFIRMED if accept else Event.HOST_MACHINE_DISMISSED,
+                    message=f"{by} {'confirmed' if accept else 'dismissed'} the machine: {machine.described}",
+                    host_id=host_id,
+                )
+            )
+            return host
+
+        return await self._fleet.change(write)
+
+    async def remove(self, host_id: HostId, by: str) -> None:
+        """Remove a host from provd without changing the machine. Raises `Conflict` if an operation uses
+        it."""
+
+        def write(change: Change) -> None:
+            host = hosts.get(change.db, host_id)
+            holder = operations.active_on(change.db, host_id)
+            if holder is not None:
+                raise Conflict(
+                    f"{holder.noun} {holder.id} of {host.hostname} is in progress: cancel it first"
+                )
+            change.note(
+                NewActivity(
+                    event=Event.HOST_REMOVED,
+                    message=f"{host.hostname} ({host.mac}) removed by {by}",
+                    host_id=host_id,
+                )
+            )
+            hosts.remove(change.db, host_id)
+
+        await self._fleet.change(write)
+
+
+def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
+    """The name that the operator or the cluster has given the machine. Raises `Conflict` if they differ."""
+    found = recognize(node_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
+    if found is None:
+        return wanted.hostname
+    if wanted.hostname is not None and not found.member.is_called(wanted.hostname):
+        raise Conflict(
+            f"{wanted.mac} is a network card of {found.member}: register it as {found.member.name}"
+        )
+    return wanted.hostname or parse_hostname(found.member.name)

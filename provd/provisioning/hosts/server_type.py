@@ -1,0 +1,52 @@
+"""The server type of a host that nobody has registered by hand."""
+
+from provd.admin.settings import keys
+from provd.admin.settings.settings import DEFAULT_TYPE, Settings
+from provd.config.server_types import ServerTypes
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.store import operations
+from provd.store.database import Db
+
+DEFAULT = "default"
+IMPORTED = "imported"
+
+
+def is_placeholder(server_types: ServerTypes, key: str) -> bool:
+    """Whether it is the type that `type_for_members` adds, which nobody has chosen."""
+    return key == IMPORTED and key not in server_types.from_file and len(server_types.current) > 1
+
+
+def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
+    """Connect imports before the owner can choose, so a later choice still counts for an unused host."""
+    is_unused = host.state is State.READY and operations.last_kind(db, host.id) is None
+    return is_unused and is_placeholder(server_types, host.server_type)
+
+
+def default_server_type(server_types: ServerTypes) -> str | None:
+    """None: an operator has to choose."""
+    known = [key for key in server_types.current if not is_placeholder(server_types, key)]
+    return DEFAULT if DEFAULT in known else known[0] if len(known) == 1 else None
+
+
+def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
+    """Raises `Invalid`."""
+    key = wanted or default_server_type(server_types)
+    if key is None or key not in server_types.current:
+        known = ", ".join(sorted(server_types.current)) or "none"
+        raise Invalid(f"choose one of these server types: {known}", "server_type")
+    return key
+
+
+async def type_for_members(server_types: ServerTypes, settings: Settings) -> str:
+    """Instead of guessing among several types, provd stores one that adds nothing to a node.
+
+    It is not called `default`, so that the owner still chooses for a new machine. Raises `Refused`.
+    """
+    if (default := default_server_type(server_types)) is not None:
+        return default
+    key = f"{keys.SERVER_TYPES}.{IMPORTED}"
+    if IMPORTED not in server_types.current and key not in settings.invalid:
+        await settings.change({key: {**DEFAULT_TYPE, "display_name": "Imported node"}}, by="provd")
+    return IMPORTED

@@ -1,0 +1,73 @@
+"""The inspection of a machine: it boots the live system, which only reads."""
+
+import trio
+
+from provd.baremetal.power.control import BY_HAND
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.inspection import Inspection
+from provd.domain.errors import Conflict, DeadlinePassed
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions
+from provd.operations.context import Context, Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.progress.timeline import MILESTONES
+from provd.operations.step import Step
+from provd.provisioning.wipe.disks import check_can_go
+from provd.store import operations
+from provd.store.baremetal import inspections
+from provd.store.database import now
+from provd.store.host_changes import Change
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    check_can_go(host, services.protection)
+    installer_access = services.disk_wipe.installer_access
+    image = installer_access.find_live_image(change.db)
+    if image is None:
+        raise Conflict(f"no machine can boot the live system: {installer_access.live_problem}")
+    operations.set_image(change.db, operation.id, image.id)
+    _offer(services, change, host, operation)
+    message = f"inspection started by {operation.started_by}"
+    change.note(NewActivity(event=Event.INSPECTION_STARTED, message=message, host_id=host.id))
+
+
+def _offer(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    until = services.deadlines.installer_end(host, operation, change.at)
+    offer = Inspection(offered_at=change.at, offered_until=until)
+    before = inspections.find(change.db, operation.id)
+    if before is None or before.machine is None:
+        inspections.put(change.db, operation.id, offer)
+
+
+async def _wait_for_report(context: Context) -> str:
+    fleet, host, operation = context.fleet, context.host, context.operation
+    inspection = fleet.store.read(lambda db: inspections.get(db, operation.id))
+    machine = inspection.machine
+    if machine is None:
+        with trio.move_on_after(max(0.0, (inspection.offered_until - now()).total_seconds())):
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(context.services.network_start.run, host.id)
+                machine = await fleet.found(host.id, lambda db: inspections.get(db, operation.id).machine)
+                nursery.cancel_scope.cancel()
+    if machine is None:
+        raise DeadlinePassed(
+            f"The machine did not boot the live system by {inspection.offered_until:%Y-%m-%d %H:%M} UTC.",
+            advice=[MILESTONES[State.PXE_READY].check, f"Then inspect it again, and {BY_HAND}."],
+        )
+    return machine.described
+
+
+INSPECTION = Definition(
+    phases=[
+        Phase(
+            "live",
+            "Boot the live system",
+            [Step(name="inspect", title="Read hardware and disks", do=_wait_for_report)],
+        )
+    ],
+    on_start=_start,
+    on_resume=_offer,
+)

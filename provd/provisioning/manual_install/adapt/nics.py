@@ -1,0 +1,62 @@
+"""Replaces the names that the installer has pinned: its nic0 need not be the node's nic0."""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from itertools import chain, count
+
+from provd.host_os.config_backup import paths
+from provd.host_os.config_backup.collect import Detail, read_settings
+from provd.host_os.config_backup.paths import Topic
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry
+from provd.host_os.restore import actions, network
+from provd.host_os.restore.nics import Card, read_cards
+from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.preview import shown
+from provd.host_os.scripts import Run, run_script
+
+_PIN = re.compile(r"usr/local/lib/systemd/network/50-pmx-(.+)\.link")
+
+# The initrd has copies of the link files.
+_FINISH = """\
+for file in "$r"/usr/local/lib/systemd/network/50-pmx-*.link; do [ -s "$file" ] || rm -f "$file"; done
+[ -e "$r/run/provd-initramfs-wanted" ] || exit 0
+update-initramfs -u -k all >&2 && rm "$r/run/provd-initramfs-wanted"
+"""
+
+
+def other_names(cards: Sequence[Card], old: Mapping[str, str], used: Collection[str]) -> Mapping[str, str]:
+    """The names of the cards that get no `old` one, by MAC address.
+
+    A card keeps its name, unless an old card has that, or the profile has `used` the one from its hardware.
+    """
+    names: dict[str, str] = {}
+    others = [one for one in cards if str(one.mac) not in old]
+    for card in others:
+        taken = {"", *old.values(), *names.values(), *(one.name for one in others if one is not card)}
+        own = sorted((card.name, card.new_name), key=lambda name: name not in used)
+        spare = (f"nic{number}" for number in count())
+        names[str(card.mac)] = next(name for name in chain(own, spare) if name not in taken)
+    return names
+
+
+async def name_cards(run: Run, plan: Plan) -> str:
+    """Returns what it changed. Raises `ProfileFailed`."""
+    await actions.await_rename(run)
+    new = await read_settings(run, Detail.FILES)
+    present = network.cards(new)
+    pins = {path: found[1] for path in new.files if (found := _PIN.fullmatch(path))}
+    cards = [one for one in await read_cards(run) if str(one.mac) in present]
+    others = other_names(cards, plan.card_names, plan.profile_names)
+    wanted = {**others, **plan.card_names}
+    changed = network.renames(wanted, new)
+    if changed:
+        # udev takes the first file that matches a card, and ignores an empty one.
+        stale = {path: Entry.of("") for path, name in pins.items() if name in changed}
+        rest = Settings({path: one for path, one in new.entries.items() if path not in stale})
+        missing = plan.missing_files(rest)
+        old = {path: one for path, one in missing.items() if paths.topic_of(path) is Topic.CARDS}
+        moved = network.link_files({mac: name for mac, name in others.items() if name != present[mac]}, {})
+        await actions.rename_cards(run, new, wanted, {**stale, **moved, **old})
+    await run_script(run, _FINISH)
+    return shown(f"{name} is {other} now" for name, other in changed.items())

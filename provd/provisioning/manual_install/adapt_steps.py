@@ -1,0 +1,137 @@
+"""Makes a system that the owner has installed the node, as the answer file and the first boot would."""
+
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.baremetal.installer.first_boot import by_hand_command
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.domain.activity import Event, Level
+from provd.domain.errors import CannotInstall, ClusterFailed, Incomplete, ProfileFailed, SshFailed
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.wording import duration
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.restore.plan import Plan
+from provd.host_os.scripts import cause
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.provisioning.manual_install.adapt import address, nics, system
+from provd.store import hosts
+from provd.store.baremetal import manual_installs
+from provd.store.database import now
+from provd.store.host_changes import Change
+
+STEP_SECONDS = 600.0
+"""A step may have to build the initrd."""
+MEMBER_SECONDS = 30.0
+
+
+def _install_plan(context: Context) -> InstallPlan:
+    services, host = context.services, evolve(context.host, hostname=context.node)
+    plan = plan_or_reason(services.config, services.profiles.server_types.of(host), host)
+    if isinstance(plan, str):
+        raise CannotInstall(plan)
+    return plan
+
+
+async def _restore_plan(context: Context) -> Plan:
+    with suppress(Incomplete):  # The steps that restore report it.
+        if (plan := await context.restore_plan()) is not None:
+            return plan
+    return Plan(Settings({}), Restore.CLEAN, context.services.profiles.of(context.host))
+
+
+async def _first_boot(context: Context) -> str:
+    ssh, server_type = context.ssh, context.services.profiles.server_types.of(context.host)
+    fresh = context.fleet.store.read(lambda db: manual_installs.last(db, context.host_id))
+    assert fresh is not None
+    command = by_hand_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
+    done = await evolve(ssh, port=fresh.ssh_port).run_command(context, command)
+    if done.exit_status != 0:
+        raise ProfileFailed(cause(done))
+    await system.drop_earlier_keys(context.run, ssh.key.body)
+    await system.add_keys(context.run, _install_plan(context).root_ssh_keys)
+    return f"SSH answers on port {ssh.port}"
+
+
+async def _cluster_time(context: Context) -> int:
+    with trio.fail_after(MEMBER_SECONDS):
+        return system.parse_time((await context.services.admin.run(system.TIME, avoid=context.node)).stdout)
+
+
+async def _own_time() -> int:
+    await trio.lowlevel.checkpoint()
+    return int(now().timestamp())
+
+
+async def _clock(context: Context) -> str:
+    """provd's own clock can be behind: a Raspberry Pi without the internet resumes where it has stopped."""
+    services = context.services
+    try:
+        if services.access.joins(context.host) and not context.is_first_node and services.admin.key:
+            with suppress(ClusterFailed, SshFailed, trio.TooSlowError):
+                return await system.set_clock(context.run, partial(_cluster_time, context), may_go_back=True)
+        return await system.set_clock(context.run, _own_time, may_go_back=False)
+    except ProfileFailed as exc:
+        message = f"check the clock of {context.node} with `timedatectl`: {exc}"
+        await context.report(Event.PROFILE_FAILED, message, Level.WARNING)
+        return message
+
+
+async def _address(context: Context) -> str:
+    ssh, wanted = context.ssh, _install_plan(context).address
+    if wanted is None:
+        return f"it keeps {ssh.address}"
+    ip = wanted.cidr.ip
+    await address.set_address(address.run_at(ssh, ip, ssh.address), address.run_at(ssh, ip), wanted)
+
+    def write(change: Change) -> None:
+        hosts.set_found(change.db, context.host_id, ip, None)
+        hosts.use_address(change.db, context.host_id, change.at)
+
+    with trio.CancelScope(shield=True):  # A clean-up has to find the system.
+        await context.fleet.change(write)
+    return f"it has {wanted.cidr}"
+
+
+async def _cards(context: Context) -> str:
+    return await nics.name_cards(context.run, await _restore_plan(context))
+
+
+async def _name(context: Context) -> str:
+    return await system.set_name(context.run, _install_plan(context), context.ssh.address)
+
+
+def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], advice: str) -> Step:
+    async def do(context: Context) -> str:
+        try:
+            with trio.fail_after(STEP_SECONDS):
+                return await action(context) or "no change needed"
+        except (ProfileFailed, trio.TooSlowError) as exc:
+            why = str(exc) or f"it did not answer within {duration(STEP_SECONDS)}"
+            raise CannotInstall(
+                f"provd could not set up the system at {context.host.ip}: {why}.",
+                advice=[advice, f"Then continue with `provd host retry {context.operation.hostname}`."],
+            ) from exc
+
+    return Step(name=f"adapt_{name}", title=title, do=do)
+
+
+ADAPT = (
+    _step("ssh", "Set up SSH", _first_boot, "Check that it runs, and that no firewall blocks its SSH ports."),
+    _step("clock", "Set its clock", _clock, "Check that it runs."),
+    _step(
+        "address",
+        "Give it the node's address",
+        _address,
+        "It keeps the network of its installation. Check that the node's address is free, and that its "
+        "switch port carries the node's network.",
+    ),
+    _step("cards", "Name its network cards", _cards, "Restart it."),
+    _step("name", "Give it the node's name", _name, "Read `journalctl -u pve-cluster` there."),
+)
+"""Only the first one can log in before the cluster's SSH port is open."""

@@ -1,0 +1,89 @@
+"""Whether the system that the owner has installed may become the host."""
+
+from collections.abc import Callable
+
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.disks.contents import installer_pools
+from provd.domain.text import wording
+from provd.domain.text.untrusted_json import one_line
+from provd.provisioning.manual_install import installer_choices
+from provd.provisioning.manual_install.releases import Releases
+from provd.provisioning.manual_install.target import Target
+from provd.provisioning.preflight.facts import Facts, listed
+
+FRESH = "fresh system"
+
+
+def fresh(facts: Facts, target: Target) -> Check:
+    system = target.system
+    it = f"The system at {system.address} ({one_line(target.fresh.name)})"
+    why = target.fresh.why_used(continues_revival=system.is_resumed and bool(facts.new_cluster))
+    if target.known_as:
+        why = f"it has the SSH host key of {target.known_as}"
+    if system.is_resumed and (node := facts.lookup.node(facts.name)) is not None and node.online and why:
+        advice = f"Do not install it again. Mark {facts.name} as ready, and then repair it."
+        return impossible(FRESH, f"{it} is in the cluster since the last attempt.", advice=advice)
+    if why:
+        return impossible(
+            FRESH,
+            f"{it} is not a new installation: {why}. provd has not changed it.",
+            advice="Check the address, and that the machine has not started an old system disk. If you need "
+            "nothing of that system, install Proxmox VE there again.",
+        )
+    state = "is that of the last attempt, which provd continues" if system.is_resumed else "is unused"
+    return ok(FRESH, f"{it} {state}.", system.machine.described)
+
+
+def release(facts: Facts, target: Target) -> Check:
+    """A join compares no releases."""
+    has, known = target.fresh.release, Releases.of(facts.restoration.newest, facts.survey)
+    it = f"The new system has Proxmox VE {target.release}"
+    if (best := known.best) is None:
+        return warning("release", f"{it}. provd does not know the release of the cluster.")
+    newest = max(known.cluster)
+    message = f"{it}, but the cluster has {wording.release(newest)}."
+    advice = f"Install it again with Proxmox VE {wording.release(best)}."
+    if has[0] < min(known.cluster)[0]:
+        return impossible("release", message, advice=advice)
+    if has[0] > max(newest, best)[0]:
+        advice += " If you override this check, settings that belong to the old release do not come back."
+        return blocked("release", message, advice=advice)
+    if has[0] < newest[0]:
+        return warning("release", message, advice="Upgrade it to that major release yourself afterwards.")
+    if has < newest:
+        advice = "provd updates it when it reaches a repository. Newer guests and ZFS pools may need that."
+        return warning("release", message, advice=advice)
+    if has < best:
+        message = (
+            f"{it}, but {facts.name} had {wording.release(best)}, which its guests and ZFS pools may need."
+        )
+        return warning("release", message, advice=advice)
+    if has > newest and facts.cluster is not None:
+        return warning("release", message, advice="Update the other nodes before you migrate guests to them.")
+    return ok("release", f"{it}, which fits the cluster.")
+
+
+def old_disk(facts: Facts, target: Target) -> Check | None:
+    """The installer renames the volume group or pool of another system."""
+    found = [disk.described for disk in target.other_disks if installer_pools(disk.contents)]
+    if not found:
+        return None
+    return warning(
+        "old system disk",
+        f"{listed(found)} has an old system, perhaps with disks of guests. provd neither uses nor erases it.",
+        advice="Make sure that the machine never starts from it.",
+    )
+
+
+CHECKS: tuple[Callable[[Facts, Target], Check | None], ...] = (
+    fresh,
+    release,
+    old_disk,
+    installer_choices.local_storage,
+    installer_choices.switch_port,
+    installer_choices.ssh_port,
+)
+
+
+def check_target(facts: Facts) -> list[Check | None]:
+    return [] if facts.onto is None else [check(facts, facts.onto) for check in CHECKS]

@@ -1,0 +1,53 @@
+"""Gives a system that the owner has installed the temporary SSH key, while the request has its password."""
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+
+import trio
+from attrs import evolve
+
+from provd.domain.errors import Conflict, ProvdError, SshFailed
+from provd.domain.operations import OperationOptions
+from provd.domain.provisioning.manual_install import HandInstalled
+from provd.provisioning.manual_install.target import Onto, OntoReader
+from provd.proxmox.ssh.key_removal import remove_key_command
+from provd.proxmox.ssh.temporary_key import add_key_command
+from provd.store.database import now
+from provd.system.keys import KeyPair
+from provd.system.ssh import connect
+
+SECONDS = 30.0
+
+
+@asynccontextmanager
+async def with_key(
+    reader: OntoReader, onto: Onto | None, options: OperationOptions
+) -> AsyncIterator[OperationOptions]:
+    """Start the operation inside. If it is refused, the key is removed again. Raises `Conflict`."""
+    if onto is None or options.onto is None:
+        yield options
+        return
+    key = KeyPair.generate("provd-operation")
+    async with reader.open_shell(onto, options.onto.address) as run:
+        try:
+            if (done := await run(add_key_command(key, now()))).exit_status != 0:
+                raise Conflict(f"{options.onto.address} did not take provd's SSH key: {done.last_lines}")
+            await _require_login(options.onto, key)
+            yield evolve(options, temporary_key=key.seed)
+        except (ProvdError, trio.Cancelled):
+            # A key that stays is harmless, because nobody has its private part any more.
+            with trio.move_on_after(SECONDS, shield=True), suppress(ProvdError):
+                await run(remove_key_command(key.body))
+            raise
+
+
+async def _require_login(system: HandInstalled, key: KeyPair) -> None:
+    try:
+        with trio.fail_after(SECONDS):
+            async with connect(system.address, system.ssh_port, "root", key, system.host_keys):
+                return
+    except (SshFailed, trio.TooSlowError) as exc:
+        raise Conflict(
+            f"provd cannot log in to {system.address} over SSH: {str(exc) or 'it does not answer'}.",
+            advice=[f"Check that no firewall blocks its port {system.ssh_port}, and try again."],
+        ) from exc

@@ -1,0 +1,71 @@
+"""Which disks the owner must not select in the installer.
+
+Source: `create_raid_disk_grid` and `get_device_desc` in `proxinstall`, and `unconfigured.sh` (pve-installer).
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import TypedDict
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.contents import RUNNING_SYSTEM, in_words
+
+GIB, TIB = 1 << 30, 1 << 40
+
+
+class SparedDisk(TypedDict):
+    model: str
+    size: str
+    """As the installer writes it."""
+    serial: str
+    system: bool
+    """The old system is on it."""
+    holds: str
+
+
+def spared(disks: Sequence[Disk]) -> list[SparedDisk]:
+    """All of them: a disk that a guest uses without a file system can look blank."""
+    return [
+        SparedDisk(
+            model=one.model or "unknown",
+            size=_size(one.size),
+            serial=one.serial_number or "unknown",
+            system=one.system,
+            holds=_holds(one),
+        )
+        for one in sorted(disks, key=lambda one: one.system)
+    ]
+
+
+def _size(count: int) -> str:
+    if not count:
+        return "unknown"
+    return f"{count / TIB:.2f} TiB" if count >= TIB else f"{count / GIB:.2f} GiB"
+
+
+def _holds(disk: Disk) -> str:
+    data = in_words(one for one in disk.contents or () if one != RUNNING_SYSTEM)
+    if disk.system:
+        return ", ".join(filter(None, ["the old system", data]))
+    return data or "unknown contents"
+
+
+def disk_advice(disks: Sequence[Disk], *, had_system: bool) -> Iterator[str]:
+    if disks:
+        yield (
+            "Select only the new disk. The list lacks disks that were added later, and those behind a "
+            "controller that is passed to a guest."
+        )
+    else:
+        yield "provd does not know the disks of this machine. Select only a disk that you know to be empty."
+    yield "For ZFS and btrfs, the installer selects ALL disks. Set each other one to `do not use`."
+    yield (
+        "The installer shows no serial numbers. Press Ctrl+Alt+F3 there, and run "
+        "`lsblk -d -o NAME,MODEL,SIZE,SERIAL`. Alt+F4 leads back, in text mode Alt+F1. Or unplug the "
+        "other disks, and connect them again before you go on in provd."
+    )
+    if had_system:
+        yield "Take the old system disk out, and keep it: it can hold the only copy of a guest."
+    yield (
+        "If the installer asks to rename `pve` or `rpool`, a disk of an old system is still connected. "
+        "Cancel, and take it out. If you agree, its data stays, but that system no longer starts."
+    )

@@ -1,0 +1,34 @@
+"""Leads from a refused network boot to the installer sheet."""
+
+from attrs import evolve
+
+from provd.domain.checks import Check
+from provd.domain.cluster.untested import Untested
+from provd.domain.provisioning.products import Product
+from provd.provisioning.preflight.facts import Facts
+
+_NEEDED = {"image", "network boot", "root password", "memory", "download", "processor", "first use", "vlan"}
+
+
+def stops_network_boot(check: Check) -> bool:
+    return check.blocks and check.name in {*_NEEDED, Untested.NETWORK_BOOT}
+
+
+def usb_stick(facts: Facts) -> str:
+    """Empty if that way is closed to the host."""
+    name, has_cluster = facts.host.hostname, facts.survey is not None or facts.restoration.plan is not None
+    if facts.product is not Product.PVE or not has_cluster:
+        return ""
+    if facts.is_online:
+        way = f"`provd host move {name}`"
+    elif facts.member is not None or facts.restoration.newest is not None:
+        way = f"`provd host replace {name} --onto ADDRESS`"
+    else:
+        way = "`provd host join --onto ADDRESS`"
+    return f"To use a USB stick instead, see `provd host sheet {name}` and {way}."
+
+
+def with_usb_stick(check: Check, facts: Facts) -> Check:
+    if not stops_network_boot(check):
+        return check
+    return evolve(check, advice=f"{check.advice} {usb_stick(facts)}".strip())

@@ -1,0 +1,155 @@
+"""Adds a system that the owner has installed to the cluster, as a new node."""
+
+from functools import partial
+from typing import Annotated
+
+from attrs import evolve, frozen
+
+from provd.config.server_types import ServerTypes
+from provd.domain.cluster.untested import Untested
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import Host, HostId, HostOptions, StaticAddress, parse_hostname
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.text.secrets import Secret
+from provd.operations.runner import Operations
+from provd.provisioning.hosts.allocator import Allocator
+from provd.provisioning.hosts.register import HostDefinition, HostRegistry
+from provd.provisioning.hosts.server_type import choose_server_type
+from provd.provisioning.manual_install.log_in import with_key
+from provd.provisioning.manual_install.target import Onto, OntoReader, Target
+from provd.provisioning.preflight.checks.qdevice import has_qdevice
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.rebuild.steps.join import MARK_AS_READY, has_joined
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.credentials.passwords import ClusterPasswords
+from provd.store import hosts
+from provd.store.baremetal import manual_installs
+from provd.store.cluster import node_machines
+from provd.store.database import Db, Store, now
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+
+UNREGISTERED = HostId(0)
+
+
+@frozen(kw_only=True)
+class AddRequest:
+    onto: Onto
+    hostname: Annotated[str, parse_hostname] | None = None
+    """Default: the name that you have entered in the installer."""
+    address: StaticAddress | None = None
+    """Default: the one that it has."""
+    server_type: str | None = None
+    force: tuple[str, ...] = ()
+    """The names of blocked checks to override."""
+    accept_untested: tuple[Untested, ...] = ()
+    cluster_password: Secret | None = None
+
+
+@frozen(kw_only=True, eq=False)
+class SystemAdder:
+    store: Store
+    server_types: ServerTypes
+    access: ClusterAccess
+    reader: OntoReader
+    preflight: Preflight
+    registry: HostRegistry
+    passwords: ClusterPasswords
+    operations: Operations
+
+    async def check(self, request: AddRequest) -> tuple[PreflightReport, Facts]:
+        """It changes and registers nothing. Raises `Invalid` and `Conflict`."""
+        if not self.access.exists:
+            advice = "To begin with this system, run `provd cluster connect ADDRESS --create-cluster NAME`."
+            raise Conflict("provd has no cluster that a node could join.", advice=[advice])
+        target = await self.reader.read(request.onto)
+        host = self.store.read(partial(self._host, request, target))
+        if self.server_types.is_standalone(host):
+            raise Invalid("this host would not join the cluster: choose another server type", "server_type")
+        target = self.reader.for_host(target, host)
+        # The installer has not checked that its address is free, so that counts as new to the host.
+        host = evolve(target.system.given_to(host), ip=None)
+        facts = await self.preflight.collect(host.id, request.cluster_password, future=host)
+        if facts.member is not None:
+            raise _name_is_taken(host.hostname)
+        host = evolve(facts.host, ip=target.system.ip)
+        facts = evolve(facts.taking(target), host=host, accept_untested=request.accept_untested)
+        return evolve(run_checks(facts), participle="added"), facts
+
+    async def start(self, request: AddRequest, by: str) -> Operation:
+        """Raises `BlockedByChecks`, `Invalid` and `Conflict`. Then no host was registered."""
+        report, facts = await self.check(request)
+        report.raise_unless_named(request.force)
+        if facts.cluster is None:  # It could list a node with this name.
+            raise Conflict("The cluster does not respond.", advice=["Run `provd cluster check`."])
+        async with with_key(self.reader, request.onto, options_of(report, facts)) as options:
+            register = partial(self._register, facts.host, by)
+            operation = await self.operations.start_on(register, Kind.ADD, by, options)
+            if request.cluster_password is not None:
+                self.passwords.give(operation.id, request.cluster_password)
+        return operation
+
+    def _host(self, request: AddRequest, target: Target, db: Db) -> Host:
+        """An inspection or an earlier attempt may have registered the machine."""
+        known = _unused_host(db, target)
+        name = request.hostname or parse_hostname(target.fresh.name)
+        if name in hosts.hostnames(db) - {known and known.hostname}:
+            raise _name_is_taken(name)
+        host = known or Host(
+            id=UNREGISTERED,
+            hostname=name,
+            mac=target.mac,
+            server_type="",
+            options=HostOptions(),
+            state=State.REGISTERED,
+            state_since=now(),
+            registered_at=now(),
+        )
+        return evolve(
+            host,
+            hostname=name,
+            server_type=choose_server_type(self.server_types, request.server_type or host.server_type),
+            options=evolve(host.options, address=request.address or target.address),
+        )
+
+    def _register(self, host: Host, by: str, change: Change) -> Host:
+        db, host_id = change.db, host.id
+        if any(one.hostname == host.hostname and one.id != host_id for one in hosts.everyone(db)):
+            raise _name_is_taken(host.hostname)
+        if host_id == UNREGISTERED:
+            options = HostOptions(address=host.options.address)
+            new = HostDefinition(
+                mac=host.mac, server_type=host.server_type, hostname=host.hostname, options=options
+            )
+            host_id = self.registry.add(change, new, by, Allocator(db)).id
+        hosts.rename(db, host_id, host.hostname)
+        hosts.set_server_type(db, host_id, host.server_type)
+        hosts.set_options(db, host_id, evolve(hosts.get(db, host_id).options, address=host.options.address))
+        return hosts.get(db, host_id)
+
+
+def options_of(report: PreflightReport, facts: Facts) -> OperationOptions:
+    assert facts.onto is not None
+    return OperationOptions(onto=facts.onto.system, overridden=report.blockers, qdevice=has_qdevice(facts))
+
+
+def _unused_host(db: Db, target: Target) -> Host | None:
+    """Raises `Conflict` if the machine is or was a node."""
+    found = hosts.find_by_mac(db, [one.mac for one in target.system.machine.links])
+    for host in found:
+        is_same_system = target.system.machine_id in manual_installs.unfinished(db, host.id)
+        if is_same_system and host.state is State.FAILED and has_joined(db, host.id):
+            raise Conflict(f"{host.hostname} has already joined the cluster.", advice=[MARK_AS_READY])
+        was_node = config_backup.latest(db, host.id) is not None or node_machines.is_member(db, host)
+        if was_node or host.state is State.READY:
+            replace = f"provd host replace {host.hostname} --onto {target.system.address}"
+            advice = f"To bring that node back, run `{replace}`. Otherwise remove that host first."
+            raise Conflict(f"This machine is the host {host.hostname}.", advice=[advice])
+    return next(iter(found), None)
+
+
+def _name_is_taken(name: str) -> Invalid:
+    return Invalid(f"another machine is called {name}: choose another name, or replace that node", "hostname")

@@ -1,0 +1,72 @@
+"""Takes a system that the owner has installed, in place of the network boot and the installation.
+
+The request has given it the temporary SSH key, so no step needs its password.
+"""
+
+from functools import partial
+
+import trio
+
+from provd.baremetal import boot_steps
+from provd.domain.baremetal.identity import HostIdentity
+from provd.domain.errors import CannotInstall, OutsideFailed
+from provd.domain.lifecycle import SETTLED, Fact, State
+from provd.domain.provisioning.manual_install import HandInstalled
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.provisioning.hosts.hardware_history import replace_hardware
+from provd.provisioning.manual_install.system import read_system
+from provd.store import hosts, steps
+from provd.store.baremetal import identities
+from provd.store.host_changes import Change
+
+LOOK_SECONDS = 120.0
+
+
+async def _take_over(context: Context) -> str:
+    system = context.onto
+    assert system is not None
+    if context.host.state in SETTLED:
+        if problem := await _look_again(context, system):
+            raise CannotInstall(
+                f"provd does not take the system at {system.address}: {problem.rstrip('.')}.",
+                advice=["Check that system, and start again."],
+            )
+        await context.fleet.change(partial(_record, context, system))
+    return f"{system.address}: {system.machine.described}"
+
+
+async def _look_again(context: Context, system: HandInstalled) -> str:
+    """The operation may have waited since its checks."""
+    try:
+        with trio.fail_after(LOOK_SECONDS):
+            run = partial(context.services.keys.ssh_to(context, system).run_command, context)
+            found = await read_system(run)
+    except (OutsideFailed, trio.TooSlowError) as exc:
+        return str(exc) or "it does not answer over SSH"
+    return found.why_used(continues_revival=system.is_resumed and context.revival is not None)
+
+
+def _record(context: Context, system: HandInstalled, change: Change) -> None:
+    db, host_id = change.db, context.host_id
+    host = system.given_to(hosts.get(db, host_id))
+    hosts.set_options(db, host_id, host.options)
+    hosts.set_layout(db, host_id, host.layout)
+    hosts.set_found(db, host_id, system.ip, system.hardware.memory_mib)
+    hosts.set_host_keys(db, host_id, system.host_keys)
+    identities.put(db, host_id, HostIdentity(known=system.machine, confirmed=True))
+    replace_hardware(change, host_id, system.hardware)
+    # Pages would show the lock-out of the old system under the title of the network boot.
+    lock_out = [row.name for row in steps.of(db, context.operation.id) if row.phase == State.PXE_READY]
+    steps.move(db, context.operation.id, lock_out, TAKE_OVER.name)
+    by = context.operation.started_by
+    message = f"took over the system at {system.address}. {by} confirmed its fingerprint {system.fingerprint}"
+    change.fact(host_id, Fact.TAKEN_OVER, message)
+
+
+TAKE_OVER = Step(
+    name=boot_steps.TAKE_OVER,
+    title="Take over the installed system",
+    do=_take_over,
+    when=lambda it: it.options.onto is not None,
+)

@@ -1,0 +1,112 @@
+"""What a system says about itself. All of it is untrusted text."""
+
+import re
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from importlib.resources import files
+
+from attrs import evolve, frozen
+
+from provd.cluster.connect import ssh_ports
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
+from provd.domain.updates.versions import Versions
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry
+from provd.host_os.restore.interfaces import MAIN
+from provd.host_os.restore.network import RESOLV
+from provd.provisioning.manual_install.releases import parse_releases
+from provd.proxmox.read.machine import Machine, describe_command, parse_description
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+Run = Callable[[str], Awaitable[Completed]]
+
+OWN_STORAGES = frozenset({"local", "local-lvm", "local-zfs", "local-btrfs"})
+
+_DESCRIBE = shell(files(__package__).joinpath("describe.sh").read_text())
+_NEXT = "provd-next-part"
+_USES = {
+    "cluster": "the files of a cluster",
+    "guest": "guests",
+    "volume": "disks or backups of guests",
+    "storage": "added storages",
+    "unlisted": "storages that cannot be listed",
+    "user": "users",
+    "job": "jobs",
+}
+
+
+@frozen(kw_only=True)
+class FreshSystem:
+    name: str
+    machine_id: str
+    release: tuple[int, int]
+    versions: Versions
+    host_keys: tuple[str, ...]
+    ssh_ports: Sequence[int]
+    memory_mib: int | None
+    machine: Machine
+    network: Settings
+    """Only its network cards, interfaces and name servers."""
+    storages: frozenset[str]
+    uses: Sequence[str]
+    """What a new installation does not have."""
+    is_revived: bool
+    """provd has begun to give it the saved configuration of a cluster."""
+
+    @property
+    def disks(self) -> tuple[Disk, ...]:
+        held = self.machine.contents
+        return tuple(
+            evolve(one, system=RUNNING_SYSTEM in held.get(one.device, ()))
+            for one in self.machine.identity.disks
+        )
+
+    def why_used(self, *, continues_revival: bool) -> str:
+        """Empty: it is fresh."""
+        if not self.uses or (continues_revival and self.is_revived):
+            return ""
+        return f"it has {'; '.join(self.uses)}"
+
+
+async def read_system(run: Run) -> FreshSystem:
+    """Raises `ClusterFailed`."""
+    done = await run(f" && echo {_NEXT} && ".join([_DESCRIBE, ssh_ports.COMMAND, describe_command()]))
+    parts = done.stdout.split(f"{_NEXT}\n")
+    if done.exit_status != 0 or len(parts) != 3:
+        raise ClusterFailed(f"its description is not complete: {done.last_lines}")
+    said, machine = _by_key(parts[0]), parse_description(parts[2])
+    versions = dict(one.partition(" ")[::2] for one in said["package"])
+    release = parse_releases([versions.get("pve-manager", "")])
+    if not (release and said["name"] and said["machine-id"] and said["host-key"] and machine.identity.links):
+        raise ClusterFailed("it did not report its release, name, machine ID, SSH host keys or network cards")
+    if machine.unread:  # A data disk that the installer has erased would seem intact.
+        raise ClusterFailed(f"its disks are unknown: {machine.unread}")
+    added = {**said, "storage": sorted(set(said["storage"]) - OWN_STORAGES)}
+    cards = [f"{one.name} {one.mac}" for one in machine.identity.links]
+    texts = {MAIN: said["interfaces"], RESOLV: said["resolver"], "provd/cards": cards}
+    return FreshSystem(
+        name=said["name"][0].partition(".")[0],
+        machine_id=said["machine-id"][0],
+        release=release[0],
+        versions=versions,
+        host_keys=tuple(said["host-key"]),
+        ssh_ports=ssh_ports.parse_ports(parts[1]),
+        memory_mib=next((int(one) for one in said["memory"] if re.fullmatch("[0-9]{1,9}", one)), None),
+        machine=machine,
+        network=Settings({path: Entry.of("\n".join([*lines, ""])) for path, lines in texts.items()}),
+        storages=frozenset(said["storage"]),
+        uses=[f"{what} ({one_line(listed(added[key]))})" for key, what in _USES.items() if added.get(key)],
+        is_revived=bool(said["revived"]),
+    )
+
+
+def _by_key(output: str) -> Mapping[str, list[str]]:
+    found = defaultdict(list)
+    for key, _, value in (line.partition(" ") for line in output.splitlines()):
+        found[key].append(value.strip())
+    return found

@@ -1,0 +1,40 @@
+"""Whether the new system can boot beside the disks that stay."""
+
+from provd.domain.checks import Check, blocked, ok, warning
+from provd.domain.disks.kept import NewSystem
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.provisioning.preflight.facts import Facts, listed
+
+OFFERS = "provd asks before it erases anything, and offers to erase that disk too."
+REMOVE = "Remove that disk, erase it, or install on it too."
+
+
+def boot(facts: Facts) -> Check | None:
+    erased = facts.disk_selection.chosen
+    kept = [disk for disk in facts.disks or () if disk not in erased]
+    if isinstance(facts.plan, str) or not erased or not kept:
+        return None
+    system, asks = new_system(facts, facts.plan), facts.boot_mode is BootMode.LIVE
+    if obstacles := system.obstacles(erased, kept):
+        message = " ".join(f"{one.reason}." for one in obstacles)
+        if asks and facts.member is None:
+            return warning("boot", message, advice=f"When the machine boots, {OFFERS}")
+        anyway = f" If you start anyway, {facts.name} leaves the cluster. Then {OFFERS}" if asks else ""
+        return blocked("boot", message, advice=REMOVE + anyway)
+    if unread := [disk.described for disk in kept if disk.contents is None]:
+        if facts.machine is not None or (system.same_disks and facts.member is None):
+            return None
+        message = (
+            f"provd has not read {listed(unread)}. An old system there can keep the new one from booting."
+        )
+        return warning("boot", message + (" provd looks before it erases anything." if asks else ""))
+    if any(system.changes(erased, kept)):
+        return None  # The check `disks` has these warnings.
+    return ok("boot", "The disks that stay hold no pool or volume group of an old system.")
+
+
+def new_system(facts: Facts, plan: InstallPlan) -> NewSystem:
+    layout, hardware = facts.host.layout, facts.hardware
+    bios = layout.bios if facts.contents and layout is not None else hardware.bios if hardware else None
+    return NewSystem.of(plan, bios, facts.disk_selection.chosen, facts.disks or ())

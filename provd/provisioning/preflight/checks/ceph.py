@@ -1,0 +1,97 @@
+"""Whether a member runs Ceph, and whether its services survive a rebuild."""
+
+from provd.baremetal.images.installer_mode import version_of
+from provd.cluster.ok_to_stop import ceph as gate
+from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.untested import Untested
+from provd.domain.provisioning.profile import Repositories
+from provd.host_os.ceph.osds import RELEASES
+from provd.provisioning.preflight.facts import Facts, listed
+from provd.proxmox.read.machine import CEPH
+from provd.proxmox.read.risks import Risks
+
+
+def runs_ceph(facts: Facts) -> bool:
+    """Also if only its disks say so."""
+    return facts.member is not None and (gate.runs_ceph(facts) or bool(_osd_disks(facts) or _services(facts)))
+
+
+def osds(facts: Facts) -> Check | None:
+    survey, member = facts.survey, facts.member
+    if not isinstance(survey, Survey) or member is None:
+        return None
+    evidence = f"the cluster lists Ceph on {listed(sorted(survey.ceph_nodes or ())) or 'no node'}"
+    if runs_ceph(facts):
+        return _kept_or_lost(facts, evidence)
+    if survey.ceph_nodes is None:
+        return facts.unreadable("ceph", "provd could not read which nodes run Ceph.", "ceph_nodes")
+    if member.name in survey.ceph_unread and not isinstance(facts.risks, Risks):
+        message = f"provd could not ask {facts.name} whether it runs Ceph."
+        if reason := survey.why_ceph_is_unknown(member):
+            return unknown("ceph", message, reason, "Make sure that it runs, and check again in a minute.")
+        return warning("ceph", f"{message} No storage uses Ceph.", survey.ceph_unread[member.name])
+    return ok("ceph", f"{facts.name} does not run Ceph.", evidence)
+
+
+def packages(facts: Facts) -> Check | None:
+    """The new system must be able to install the release of Ceph that the old one has."""
+    if not isinstance(facts.risks, Risks) or not facts.risks.ceph_services:
+        return None
+    name, release, profile = "ceph packages", facts.risks.ceph_release, facts.profile
+    if not release:
+        return impossible(name, f"provd could not read which release of Ceph {facts.name} runs.")
+    if profile.subscription_key and profile.repositories is None and facts.risks.ceph_enterprise:
+        return impossible(
+            name,
+            "Ceph comes from the enterprise repository. The profile has a key, but names no repository.",
+            advice="In its profile, also set `repositories: enterprise`.",
+        )
+    has_no_key = profile.repositories is Repositories.ENTERPRISE and not profile.subscription_key
+    if has_no_key or (profile.repositories is None and facts.risks.ceph_enterprise):
+        return impossible(
+            name,
+            "Ceph comes from the enterprise repository, but the new system would have no subscription.",
+            advice="In its profile, set `repositories: enterprise` and `subscription_key`, or "
+            "`repositories: no-subscription`.",
+        )
+    offered = RELEASES.get(version_of(facts.image)[0]) if isinstance(facts.image, str) else None
+    # The names of Ceph's releases are in alphabetical order.
+    if offered is None or release > max(map(max, RELEASES.values())):
+        return unknown(name, f"provd does not know whether the new system can install Ceph {release}.")
+    if release not in offered:
+        return impossible(
+            name,
+            f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.image} offers only {listed(offered)}.",
+            advice="Upgrade Ceph first, or install the release of Proxmox VE that the node has now.",
+        )
+    if profile.repositories is None and facts.risks.ceph_enterprise is None:
+        return unknown(
+            name,
+            f"provd could not read from which repository {facts.name} gets Ceph.",
+            advice="Correct the errors of `apt-get indextargets` on it, or set `repositories` in its "
+            "profile.",
+        )
+    return ok(name, f"Proxmox VE {facts.image} offers Ceph {release}.")
+
+
+def _services(facts: Facts) -> frozenset[str]:
+    return facts.risks.ceph_services if isinstance(facts.risks, Risks) else frozenset()
+
+
+def _kept_or_lost(facts: Facts, evidence: str) -> Check:
+    lost = [device for device in facts.erased if device in _osd_disks(facts)]
+    unplaced = "osd" in _services(facts) and not _osd_disks(facts)
+    if lost or unplaced or not facts.contents or isinstance(facts.risks, str):
+        where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
+        message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
+        return impossible("ceph", message, evidence, gate.REMOVE_FIRST)
+    return facts.untested(
+        Untested.CEPH,
+        f"{facts.name} runs Ceph. provd keeps its OSDs, but this was not tested with OSDs on real disks.",
+        evidence,
+    )
+
+
+def _osd_disks(facts: Facts) -> list[str]:
+    return [device for device, contents in facts.contents.items() if CEPH in contents]

@@ -1,0 +1,177 @@
+"""Whether provd can reach the cluster, with which credentials, and whether the releases match."""
+
+from datetime import timedelta
+
+from provd.baremetal.images.installer_mode import version_of
+from provd.cluster.health import EXPIRES_SOON
+from provd.cluster.ok_to_stop.facts import AUDITOR
+from provd.cluster.ok_to_stop.quorum import reinstall_only_node
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.cluster.cluster import FIELDS, Survey
+from provd.provisioning.preflight.facts import Facts, listed
+
+
+def reached(facts: Facts) -> Check:
+    match facts.survey:
+        case None if facts.still_member:
+            return impossible(
+                "cluster",
+                f"{facts.name} is in the cluster, but is configured as a standalone host.",
+                advice=_standalone_advice(facts),
+            )
+        case None if facts.new_cluster:
+            return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
+        case None:
+            return ok("cluster", f"{facts.name} does not join a cluster.")
+        case str(reason) if facts.restoration.is_last_node:
+            advice = f"If it does not work, switch it off, and run `provd host replace {facts.name}`."
+            return impossible("cluster", f"No node answers that {facts.name} could join.", reason, advice)
+        case str(reason):
+            return unknown(
+                "cluster",
+                f"The cluster does not respond: {reason}.",
+                "quorum, guests, HA, replication, Ceph and links were not checked",
+                "Run `provd cluster check`. provd needs the root password or an API token."
+                if facts.credentials.password or facts.credentials.token
+                else "Run `provd cluster connect`. For a single rebuild, you can instead enter the root "
+                "password of the cluster in the dialog, or use `--password-file`.",
+            )
+        case survey:
+            pass
+    if survey.cluster is None:
+        return impossible(
+            "cluster",
+            f"{survey.asked} is not in a cluster.",
+            f"Proxmox VE {survey.release}",
+            "Run `provd cluster connect --create-cluster NAME`, or `pvecm create NAME` there. The node "
+            "then has to keep its name and address. To install hosts without a cluster, remove "
+            "proxmox.existing_node and join_fingerprint.",
+        )
+    online = sum(node.online for node in survey.cluster.nodes)
+    evidence = f"checked via {survey.asked}; {online} of {len(survey.cluster.nodes)} nodes online"
+    if facts.is_this_host(survey.asked.partition(" ")[0]) and len(survey.cluster.nodes) > 1:
+        return blocked(
+            "cluster",
+            f"Only {facts.name} itself responds, and a node cannot remove itself from its cluster.",
+            evidence,
+            "Make the API of another node reachable (port 8006).",
+        )
+    return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
+
+
+def _standalone_advice(facts: Facts) -> str:
+    keep = (
+        "To keep it in the cluster, run `provd export hosts.yaml`, remove its option `cluster` or give it "
+        "the `product` pve there, and run `provd apply hosts.yaml`."
+    )
+    if facts.lookup.is_only_node(facts.name):
+        return f"{keep} {reinstall_only_node(facts.name)}"
+    if facts.lookup.node(facts.name) is None:
+        return keep
+    return (
+        f"{keep} To take it out, run `provd host remove {facts.name} --cluster remove`, which deletes its "
+        "saved settings, and register it again."
+    )
+
+
+def credentials(facts: Facts) -> Check | None:
+    if facts.survey is None:
+        return None
+    has = facts.credentials
+    at_hand = {"root password": has.password, "API token": has.token, "SSH key": has.ssh_key}
+    evidence = ", ".join(f"{name}: {'yes' if there else 'no'}" for name, there in at_hand.items())
+    if not has.password and not has.ssh_key:
+        action = "remove and join" if facts.member is not None else "join"
+        return impossible(
+            "credentials",
+            f"provd needs the root password of the cluster or its own SSH key to {action} {facts.name}.",
+            evidence,
+            "Enter the password, or run `provd cluster connect` once.",
+        )
+    if not has.password:
+        return ok("credentials", "provd uses its SSH key.", evidence)
+    if has.ssh_key or facts.member is None:
+        return ok("credentials", "provd has all credentials that it needs.", evidence)
+    return warning(
+        "credentials",
+        "Without an SSH key, provd cannot put the node into HA maintenance, restart it, or clean up under "
+        "/etc/pve. Restart it into its network boot manually.",
+        evidence,
+        "Run `provd cluster connect`, which creates the key.",
+    )
+
+
+def permissions(facts: Facts) -> Check | None:
+    if not isinstance(facts.survey, Survey):
+        return None
+    if not (denied := sorted(facts.survey.denied)):
+        return ok("permissions", "provd may read everything it needs about the cluster.")
+    return warning(
+        "permissions",
+        f"provd has no permission to read: {', '.join(FIELDS[field] for field in denied)}.",
+        "; ".join(facts.survey.unseen[field] for field in denied),
+        AUDITOR,
+    )
+
+
+def certificate(facts: Facts) -> Check | None:
+    """The certificate of the member through which the host will join."""
+    if not isinstance(facts.survey, Survey) or facts.cluster is None:
+        return None
+    name = facts.survey.asked.partition(" ")[0]
+    found = next((one for one in facts.survey.certificates if one.node.lower() == name.lower()), None)
+    if found is None or found.not_after is None:
+        return warning("certificate", f"provd could not read when the certificate of {name} expires.")
+    left = found.not_after - facts.at
+    evidence = f"{found.fingerprint}, until {found.not_after:%Y-%m-%d}"
+    if left > EXPIRES_SOON:
+        return ok("certificate", f"The certificate of {name} is valid for {left.days} more days.", evidence)
+    when = f"expires in {left.days} days" if left > timedelta() else "has expired"
+    return warning(
+        "certificate",
+        f"The certificate of {name} {when}. A renewed certificate has a new fingerprint.",
+        evidence,
+        "If proxmox.join_fingerprint names this certificate, update it after the renewal.",
+    )
+
+
+def release(facts: Facts) -> Check | None:
+    """Members of one cluster should be of one major release (pvecm(1))."""
+    if not isinstance(facts.survey, Survey) or facts.cluster is None:
+        return None
+    theirs = dict(facts.survey.releases) or {facts.survey.asked.partition(" ")[0]: facts.survey.release}
+    others = {node: version for node, version in theirs.items() if not facts.is_this_host(node)} or theirs
+    evidence = listed([f"{node} {version}" for node, version in sorted(others.items())], 16)
+    if not isinstance(facts.image, str):
+        return warning("release", "The release to be installed is unknown.", evidence)
+    new, majors = version_of(facts.image)[0], {_major(version) for version in others.values()}
+    if "releases" in facts.survey.unseen or 0 in majors:
+        sentence = f"Not all nodes report their release, so Proxmox VE {facts.image} was not compared."
+        return warning("release", sentence, evidence)
+    stay = f"an image of Proxmox VE {max(majors)} and make it the default."
+    if new < min(majors):
+        age, advice = "older", f"Import {stay}"
+    elif new > max(majors):
+        age = "newer"
+        advice = (
+            f"To upgrade the cluster to Proxmox VE {new}, continue, and rebuild each other node too, as "
+            f"`provd cluster rebuild` does. Otherwise import {stay}"
+        )
+    else:
+        return ok(
+            "release",
+            f"Proxmox VE {facts.image} has the major release of the other nodes. If its packages are "
+            "older than theirs, provd updates the new system before it joins.",
+            evidence,
+        )
+    return warning(
+        "release",
+        f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one direction.",
+        evidence,
+        advice,
+    )
+
+
+def _major(version: str) -> int:
+    digits = version.partition(".")[0]
+    return int(digits) if digits.isascii() and digits.isdigit() and len(digits) < 4 else 0

@@ -1,0 +1,122 @@
+"""Which disks a rebuild erases, and what is on them."""
+
+from collections.abc import Iterable, Iterator
+
+from attrs import evolve
+
+from provd.baremetal.installer.disk_setup import disk_selector
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.recognition import stable_name
+from provd.domain.disks.resolution import (
+    MissingDisk,
+    UnclearDisk,
+    UnusableDisk,
+    check_usable,
+    chosen_by_chance,
+    resolve,
+)
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.text.wording import capitalized
+from provd.provisioning.preflight.checks.boot import new_system
+from provd.provisioning.preflight.facts import Facts, listed
+
+BY_SERIAL = (
+    "Name the disk by its serial number: in `boot_disk` of the server type, in the host's option `disks`, "
+    "or with `provd host rebuild --disk`."
+)
+ASKS = "If it is unclear which disk is meant, provd asks before anything is erased."
+
+
+def disks(facts: Facts) -> Check | None:
+    plan, selection, known = facts.plan, facts.disk_selection, facts.disks
+    if isinstance(plan, str):
+        return None
+    evidence = f"{facts.name} has not reported its disks yet"
+    if known is not None:
+        evidence = f"reported disks: {_listed(known) or 'none'}"
+    return evolve(_unselectable(selection) or _check(facts, plan, selection), evidence=evidence)
+
+
+def _unselectable(selection: DiskSelection) -> Check | None:
+    try:
+        if not selection.expects_list:
+            disk_selector(selection)
+    except UnclearDisk as exc:
+        advice = "Let provd serve the installer itself, so that it can inspect the machine."
+        return impossible("disks", f"{capitalized(str(exc))}.", advice=advice)
+    return None
+
+
+def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
+    known = facts.disks
+    has_rule = any(form_of(name) is Form.RULE for name in plan.disks)
+    try:
+        check_usable(plan.disks)
+        if known is None or (has_rule and not all(disk.size for disk in known)):
+            advice = "" if selection.expects_list else BY_SERIAL
+            return warning("disks", _unseen(facts, selection), advice=advice)
+        erased = resolve(plan.disks, known)
+    except UnusableDisk as exc:
+        return impossible("disks", f"{capitalized(str(exc))}.", advice=f"Select another disk. {BY_SERIAL}")
+    except UnclearDisk as exc:
+        outdated = isinstance(exc, MissingDisk) and not facts.contents
+        return blocked(
+            "disks",
+            capitalized(str(exc)) + (", according to its last report." if outdated else "."),
+            advice=f"{BY_SERIAL} If you rebuild it anyway: {_unseen(facts, selection)}",
+        )
+    system = [disk for disk in known if disk.system]
+    if facts.contents and system and not set(system) & set(erased):
+        devices = listed([disk.device for disk in system])
+        message = f"The running system is on {devices}, but {_listed(erased)} would be erased."
+        return blocked("disks", message, advice=BY_SERIAL)
+    by_chance = chosen_by_chance(plan.disks, erased, known)
+    # A report that provd 0.4.7 stored marks no system disk, but has the names that the installer has used.
+    as_installed = not system and not facts.contents and all(disk.serial_id for disk in erased)
+    if by_chance and not as_installed:
+        message = f"{_listed(by_chance)} would be erased. It may hold data, and has this name by chance."
+        return blocked("disks", message, advice=BY_SERIAL)
+    kept = [disk for disk in known if disk not in erased]
+    message = f"{_listed(erased)} will be erased" + (f"; {_listed(kept)} will be kept." if kept else ".")
+    if doubts := [*_doubts(selection), *new_system(facts, plan).changes(erased, kept)]:
+        return warning(
+            "disks", " ".join([message, *doubts]), advice="Make sure that these are the right disks."
+        )
+    return ok("disks", message)
+
+
+def _unseen(facts: Facts, selection: DiskSelection) -> str:
+    names = listed(selection.names, 12)
+    if facts.boot_mode is BootMode.LIVE:
+        return f"provd inspects the machine, then erases {names}. {ASKS}"
+    if facts.boot_mode is BootMode.RELAY:
+        return f"provd looks for {names} in the installer's list of disks, then erases it. {ASKS}"
+    if any(form_of(name) is Form.KERNEL for name in selection.names):
+        return (
+            f"{names} will be erased, whatever is on it. provd cannot inspect the machine first, and "
+            "any disk may get this name."
+        )
+    return f"{names} will be erased, whatever is on it. provd cannot inspect the machine first."
+
+
+def _doubts(selection: DiskSelection) -> Iterator[str]:
+    known, devices = selection.latest.disks, [disk.device for disk in selection.chosen]
+    for name in selection.names:
+        if form_of(name) is Form.KERNEL and name not in devices:
+            yield (
+                f"Disk names change at each boot, so provd takes {name} to mean the system disk. To erase "
+                "another disk, name it by its serial number."
+            )
+    for disk in selection.chosen:
+        if not stable_name(disk, known) and not selection.expects_list:
+            yield f"{disk.device} has no serial number of its own, and any disk may get this name."
+        elif not stable_name(disk, known) and len(known) > 1:
+            yield f"{disk.device} has no serial number of its own. provd asks again when the machine boots."
+
+
+def _listed(found: Iterable[Disk]) -> str:
+    return listed([disk.detailed for disk in found], 12)

@@ -1,0 +1,76 @@
+"""Whether there is an installer, and a running member can download it."""
+
+from attrs import evolve
+
+from provd.baremetal.images.files import IMPORT_AGAIN
+from provd.domain.checks import Check, Result, blocked, impossible, ok, unknown, warning
+from provd.provisioning.preflight.facts import ExternalInstaller, Facts
+
+
+def image(facts: Facts) -> Check:
+    if facts.comeback.image_problem:
+        return impossible("image", facts.comeback.image_problem, advice=IMPORT_AGAIN)
+    match facts.image:
+        case None:
+            missing = impossible(
+                "image",
+                "No installer image yet.",
+                advice=f"Download an ISO of {facts.product.label} on the page Images, or import one with"
+                " `provd image import FILE.iso`.",
+            )
+            return evolve(missing, href="/images")
+        case ExternalInstaller(url):
+            return warning(
+                "image", "The installer comes from another web server. provd did not check its content.", url
+            )
+        case release:
+            return ok("image", f"{facts.product.label} {release} will be installed.")
+
+
+def first_use(facts: Facts) -> Check | None:
+    if (test := facts.image_refuted_by) is not None:
+        return blocked(
+            "first use",
+            f"In test installation {test}, this image has made a wrong system or has changed a data disk.",
+            advice=f"See `provd operation show {test}`. Use another image, or repeat the test.",
+        )
+    if not facts.image_is_new or facts.member is None or not facts.member.online:
+        return None
+    name = facts.host.hostname
+    return Check(
+        "first use",
+        Result.WARNING,
+        f"provd has never installed this image here. If that fails, {facts.name} has left the cluster.",
+        advice=f"Test it in a virtual machine first: `provd selftest {name}`.",
+        href=f"/images?like={name}#selftest",
+    )
+
+
+def download(facts: Facts) -> Check | None:
+    error = facts.comeback.download_error
+    if error is None and facts.comeback.unread:
+        return unknown(
+            "download",
+            f"provd could not test whether {facts.name} can download the installer.",
+            facts.comeback.unread,
+            "Check provd's SSH access with `provd cluster check`.",
+        )
+    if error is None:
+        return None
+    who = facts.name if facts.credentials.ssh_key else "provd's own machine"
+    if error:
+        key = "proxmox.installer_url" if isinstance(facts.image, ExternalInstaller) else "server.image_url"
+        return blocked(
+            "download",
+            f"The download of the installer failed on {who}.",
+            error,
+            f"Check server.public_url, {key}, firewalls and provd's log. If the machine boots in another "
+            "network that reaches these addresses, rebuild it anyway.",
+        )
+    if not facts.credentials.ssh_key:
+        return warning(
+            "download",
+            f"The installer is available, but provd cannot test whether {facts.name} reaches it.",
+            advice="Run `provd cluster connect`.",
+        )
+    return ok("download", f"{who} reaches provd and has downloaded a piece of each installer file.")

@@ -1,0 +1,161 @@
+"""Whether the machine can be installed: memory, plan, answer file, disks."""
+
+from attrs import evolve
+
+from provd.baremetal.images.installer_mode import version_of
+from provd.baremetal.installer import memory
+from provd.baremetal.installer.answer import ASSUMED_RELEASE
+from provd.baremetal.installer.answer_preview import preview_answer
+from provd.config.first_start import no_root_password, unconfirmed_network
+from provd.domain.baremetal.power import WakeOnLan
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.cluster.untested import Untested
+from provd.domain.provisioning.products import installer_release
+from provd.domain.text import wording
+from provd.provisioning.preflight.checks.only_node import resting_routers
+from provd.provisioning.preflight.checks.reachability import switch_needs
+from provd.provisioning.preflight.facts import Facts, listed
+
+NEVER_SEEN = "has not reported its hardware yet"
+
+
+def free(facts: Facts) -> Check | None:
+    return impossible("host", f"{facts.busy}.") if facts.busy is not None else None
+
+
+def protection(facts: Facts) -> Check | None:
+    if not facts.protected:
+        return None
+    advice = (
+        "Remove the protection on the host's page, or with `provd host unprotect HOST`."
+        if facts.host.protected
+        else "Move provd to another machine first."
+    )
+    return impossible("protection", f"{facts.protected}.", advice=advice)
+
+
+def power(facts: Facts) -> Check | None:
+    match facts.power:
+        case None | WakeOnLan():
+            return None
+        case str(problem):
+            advice = "Be ready to power it on by hand."
+            return warning("power", "provd cannot start the machine.", problem, advice)
+        case driver:
+            return ok("power", "provd can start the machine.", driver.name)
+
+
+def memory_size(facts: Facts) -> Check:
+    release = facts.image if isinstance(facts.image, str) else _last_release(facts)
+    installer = installer_release(facts.product, version_of(release))
+    needed = memory.memory_needed(wording.release(installer))
+    has = facts.host.memory_mib
+    if has is not None:
+        evidence = f"{has} MiB; the {release} installer needs {needed} MiB"
+        if memory.fits(wording.release(installer), has):
+            return ok("memory", "The machine has enough memory for the installer.", evidence)
+        return blocked(
+            "memory",
+            f"The machine has too little memory to load the {release} installer over the network.",
+            evidence,
+            "Add memory, or install it from a USB drive.",
+        )
+    last = wording.release(facts.hardware.installer) if facts.hardware is not None else None
+    if last is not None and needed <= memory.memory_needed(last):
+        return ok(
+            "memory",
+            "An installer that needs as much memory has run on this machine.",
+            f"last installation: {last}",
+        )
+    return warning(
+        "memory",
+        f"The memory size is unknown. The {release} installer needs {needed} MiB.",
+        f"{facts.name} {NEVER_SEEN}" if facts.hardware is None else "",
+    )
+
+
+def network_boot(facts: Facts) -> Check | None:
+    return None if facts.network_confirmed else unconfirmed_network("network boot")
+
+
+def _boot_doubts(facts: Facts) -> dict[str, str]:
+    """Return each reason why the network boot could fail, with its advice."""
+    doubts = {}
+    if not facts.has_network_booted and facts.comeback.lacks_boot_entry:
+        message = (
+            f"{facts.name} has never booted from provd, and shows no UEFI entry for a network boot with "
+            f"{facts.host.mac}. It could leave the cluster and then start its old system."
+        )
+        doubts[message] = (
+            "Turn network boot on in its firmware, and choose it once in the boot menu: provd then starts "
+            "the system on the disk."
+        )
+    if not facts.has_network_booted and facts.comeback.unread:
+        message = f"{facts.name} has never booted from provd, and provd could not read its UEFI entries."
+        doubts[message] = "Check again."
+    # An earlier network boot proves nothing here: the port often gets its tag or bond after the installation.
+    if facts.is_online and (needs := switch_needs(facts)):
+        doubts[f"{needs} Otherwise it could leave the cluster, and not be installed."] = (
+            "Look at the settings of that port."
+        )
+    if routers := resting_routers(facts):
+        doubts[f"{facts.name} has to boot from the network without {routers[0]}."] = "See the check `dhcp`."
+    return doubts
+
+
+def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
+    """Return the present doubts that the owner accepts, in this request or in an earlier one."""
+    doubts = frozenset(_boot_doubts(facts))
+    return doubts if Untested.NETWORK_BOOT in facts.accept_untested else doubts & facts.accepted_boot_doubts
+
+
+def boot_evidence(facts: Facts) -> Check | None:
+    """A running node leaves the cluster before it restarts. Without SSH, it only leaves after its boot."""
+    if not (doubts := _boot_doubts(facts)):
+        return None
+    part = Untested.NETWORK_BOOT
+    if facts.accepted_boot_doubts.issuperset(doubts):
+        return warning(
+            part.value, " ".join(doubts), "you have confirmed for an earlier rebuild that it works"
+        )
+    word = f"If you know that it works, say so in the dialog or with `--accept-untested {part}`."
+    check = facts.untested(part, " ".join(doubts), "")
+    return evolve(check, advice=" ".join([*doubts.values(), word])) if check.blocks else check
+
+
+def plan(facts: Facts) -> Check:
+    if isinstance(facts.plan, str):
+        return impossible("plan", f"The configuration is not valid: {facts.plan}.")
+    if facts.onto is not None:
+        now = facts.onto.system.address
+        address = facts.plan.address.cidr if facts.plan.address is not None else now
+        return ok("plan", f"The system at {now} becomes {facts.plan.fqdn} at {address}. No disk is erased.")
+    return ok(
+        "plan",
+        f"Installs {facts.plan.fqdn} on {' '.join(filter(None, [facts.plan.filesystem, facts.plan.raid]))}.",
+        f"disks {', '.join(facts.plan.disks)}; "
+        + (f"address {facts.plan.address.cidr}" if facts.plan.address is not None else "address from DHCP"),
+    )
+
+
+def answer(facts: Facts) -> Check | None:
+    """Validates the complete answer file."""
+    if isinstance(facts.plan, str):
+        return None
+    if not facts.plan.root_password_hash:
+        return no_root_password("root password")
+    release = version_of(facts.image if isinstance(facts.image, str) else _last_release(facts))
+    wrong = preview_answer(facts.host, facts.plan, facts.hardware, release, facts.public_url).wrong
+    for_release = f"for the {wording.release(release)} installer"
+    if wrong:
+        return impossible(
+            "answer",
+            f"The installer would reject the answer file: {listed(wrong, 3)}.",
+            for_release,
+            "Correct the options of the host or its server type.",
+        )
+    return ok("answer", "The answer file is valid.", for_release)
+
+
+def _last_release(facts: Facts) -> str:
+    return wording.release(facts.hardware.installer if facts.hardware is not None else ASSUMED_RELEASE)

@@ -1,0 +1,129 @@
+"""Whether a member gets its file system, RAID, domain and time zone again."""
+
+from collections.abc import Iterator, Sequence
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.inspection import have_similar_sizes
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.disks.contents import LUKS
+from provd.domain.provisioning.disk_options import options_key
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.layout import Layout
+from provd.provisioning.preflight.facts import Facts, listed
+
+LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
+"""What the installer creates for guests on the system disk."""
+
+
+def layout(facts: Facts) -> Check | None:
+    plan, old, choose = facts.plan, facts.host.layout, _how_to_choose(facts)
+    if isinstance(plan, str):
+        return None
+    chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
+    if old is not None and old.obstacle and not chosen and facts.member is not None:
+        message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
+        return blocked("layout", message, advice=choose)
+    if old is not None and facts.contents and (trouble := _state(facts, old)):
+        return trouble
+    if unequal := _unequal_disks(plan, facts.disk_selection.chosen):
+        return (impossible if facts.contents else blocked)(
+            "layout",
+            f"The installer refuses {_system(plan)} if their sizes differ by more than 10%: "
+            f"{' and '.join(disk.detailed for disk in unequal)}.",
+            advice=f"{choose} You can install on the smaller disk, and make a mirror of that size later, "
+            "which erases the other disk. Give it the same partitions, add the third with `zpool attach`, "
+            "and set the second up with `proxmox-boot-tool`.",
+        )
+    if old is not None and old.other_partitions and facts.contents:
+        return blocked(
+            "layout",
+            f"The installer erases whole disks, so {listed(old.other_partitions)} would be lost.",
+            advice="Move the data of these partitions to another disk, or rebuild it anyway.",
+        )
+    if storage := _missing_storage(facts, plan):
+        return (warning if facts.member is None else blocked)(
+            "layout",
+            f"With {plan.filesystem}, {facts.name} cannot have the cluster's storage {storage}, so guests "
+            "that use it cannot run there.",
+            advice=f"{choose} Or restrict {storage} to the other nodes.",
+        )
+    if old is None:
+        return None
+    if changed := list(changes(old, plan)):
+        return warning("layout", " ".join(changed))
+    return ok("layout", f"{facts.name} keeps {listed(list(kept(old, plan)))}.")
+
+
+def _how_to_choose(facts: Facts) -> str:
+    if facts.chooses_system:
+        return "Choose another file system, or other disks."
+    return "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
+
+
+def _state(facts: Facts, old: Layout) -> Check | None:
+    """What blocks the rebuild of a running member, whichever file system it gets."""
+    erased = facts.disk_selection.chosen
+    problems, choose = [], _how_to_choose(facts)
+    if old.is_encrypted or any(
+        one.kind == LUKS for disk in facts.disks or () if disk.system for one in disk.contents or ()
+    ):
+        message = (
+            f"The system disks of {facts.name} are encrypted. The installer does not encrypt the new system."
+        )
+        problems.append((message, "Rebuild it anyway only if it may come back unencrypted."))
+    if bad := [disk.described for disk in erased if disk.device in old.unhealthy]:
+        message = f"The new system would get {listed(bad)}, which is out of use in its pool, or has errors."
+        problems.append(
+            (message, f"Check `zpool status`, and make the pool healthy. Or leave that disk out. {choose}")
+        )
+    if not problems:
+        return None
+    messages, advice = zip(*problems, strict=True)
+    return blocked("layout", " ".join(messages), advice=" ".join(advice))
+
+
+def kept(old: Layout, plan: InstallPlan) -> Iterator[str]:
+    """What the installer repeats, like `the domain lab.example`."""
+    return (f"the {name} {new}" for name, before, new in _settings(old, plan) if before == new)
+
+
+def changes(old: Layout, plan: InstallPlan) -> Iterator[str]:
+    """One sentence for each thing that the installer does in another way."""
+    for name, before, new in _settings(old, plan):
+        if before != new:
+            yield f"The {name} becomes {new}" + (f" instead of {before}." if before else ".")
+    if plan.filesystem == old.filesystem and plan.disk_options != getattr(old, options_key(plan.filesystem)):
+        yield "The server type sets other sizes or options for the system disks."
+    yield from old.differences
+
+
+def _settings(old: Layout, plan: InstallPlan) -> Iterator[tuple[str, str | None, str]]:
+    yield "domain", old.domain, plan.domain
+    yield "time zone", old.timezone, plan.timezone
+    yield "file system", _system(old), _system(plan)
+
+
+def _system(it: Layout | InstallPlan) -> str:
+    disks = f"on {len(it.disks)} disks" if len(it.disks) > 1 else ""
+    return " ".join(filter(None, [it.filesystem, it.raid, disks]))
+
+
+def _unequal_disks(plan: InstallPlan, disks: Sequence[Disk]) -> Sequence[Disk]:
+    """Two that the installer does not put into one mirror or RAIDZ. It measures against the first one."""
+    if plan.filesystem != "zfs" or plan.raid == "raid0" or not all(disk.size for disk in disks):
+        return ()
+    # Their order can change at each boot, so the pairs of a RAID10 are unknown. These are the best ones.
+    ordered = sorted(disks, key=lambda disk: disk.size)
+    groups = [ordered[n : n + 2] for n in range(0, len(ordered), 2)] if plan.raid == "raid10" else [ordered]
+    return next(((one[0], one[-1]) for one in groups if one and not have_similar_sizes(one[0], one[-1])), ())
+
+
+def _missing_storage(facts: Facts, plan: InstallPlan) -> str:
+    """A join replaces the new system's list of storages with that of the cluster."""
+    storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
+    here = {one.id for one in storages or () if not one.nodes or any(map(facts.is_this_host, one.nodes))}
+    old, new = facts.host.layout, LOCAL_STORAGE[options_key(plan.filesystem)]
+    if old is not None and old.filesystem:
+        here &= {LOCAL_STORAGE[options_key(old.filesystem)]}
+    return "" if new in here else min(here & set(LOCAL_STORAGE.values()), default="")

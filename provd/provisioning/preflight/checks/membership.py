@@ -1,0 +1,73 @@
+"""Whether the machine is a cluster member that the other checks miss, because they go by its name."""
+
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.recognition import Lookup, Recognized
+from provd.provisioning.preflight.facts import Facts, listed
+
+NAME = "machine"
+
+
+def machine(facts: Facts) -> Check | None:
+    check = other_member(facts.name, facts.lookup)
+    if check is None and facts.survey is None and isinstance(facts.lookup.survey, str):
+        return unknown(
+            NAME,
+            f"provd could not read whether {facts.name} is in the cluster.",
+            facts.lookup.survey,
+            "Run `provd cluster check`. provd needs the root password or an API token.",
+        )
+    return check
+
+
+def other_member(name: str, lookup: Lookup) -> Check | None:
+    """For everything that erases the host `name`. None: nothing matches, and no cluster lists members."""
+    found, survey = lookup.found, lookup.survey
+    if found is not None and found.member.former:
+        return _unlisted(name, found, "provd no longer manages that cluster")
+    if found is not None and not found.member.is_called(name):
+        return _misnamed(name, found)
+    if not isinstance(survey, Survey):
+        return None
+    if found is not None and lookup.node(name) is None:
+        return _unlisted(name, found, f"Only {survey.asked} answered, which has no contact with that cluster")
+    if survey.cluster is None:
+        return None
+    if not lookup.unread or (found is not None and found.certain):
+        return ok(NAME, f"No cluster node with another name is the machine of {name}.")
+    result = unknown if any(_is_in_use(survey, one) for one in lookup.unread) else warning
+    return result(
+        NAME,
+        f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be in the "
+        "cluster.",
+        "; ".join(f"{member}: {reason}" for member, reason in lookup.unread.items()),
+        "Let provd read each node once while it runs, or make sure that this is another machine.",
+    )
+
+
+def _misnamed(name: str, found: Recognized) -> Check:
+    result, verb = (impossible, "is") if found.certain else (blocked, "seems to be")
+    return result(
+        NAME,
+        f"{name} {verb} {found.member}: both have {found.evidence}.",
+        advice=f"Remove {name} from provd only (`provd host remove {name} --cluster keep`), and register it "
+        f"as {found.member.name}. If you moved hardware, run `provd cluster forget {found.member.name}`.",
+    )
+
+
+def _unlisted(name: str, found: Recognized, why: str) -> Check:
+    return blocked(
+        NAME,
+        f"{name} was last seen as {found.member}. {why}, so its guests and quorum were not checked.",
+        f"both have {found.evidence}",
+        f"If it has nothing that you need, run `provd cluster forget {found.member.name}`.",
+    )
+
+
+def _is_in_use(survey: Survey, name: str) -> bool:
+    """Whether the member votes, or may have guests or data of Ceph."""
+    node = survey.cluster.node(name) if survey.cluster is not None else None
+    if node is None or node.online or survey.guests is None:
+        return True
+    has_guests = any(guest.node == node.name for guest in survey.guests)
+    return has_guests or survey.runs_ceph(node) or bool(survey.why_ceph_is_unknown(node))

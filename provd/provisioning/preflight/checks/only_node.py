@@ -1,0 +1,82 @@
+"""What the only node needs before it goes, because nothing else of its cluster is left then."""
+
+from contextlib import suppress
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+from provd.cluster.drain.plan import plan_guests
+from provd.cluster.ok_to_stop.data_locations import Places
+from provd.domain.checks import Check, blocked, impossible, warning
+from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server
+from provd.domain.provisioning.restore import Restore
+from provd.provisioning.preflight.checks.ceph import runs_ceph
+from provd.provisioning.preflight.facts import Facts, listed
+
+
+def cluster(facts: Facts) -> Check | None:
+    name = "only node"
+    if not facts.is_only_node or not facts.absence.restores_cluster:
+        return None
+    if not facts.credentials.ssh_key:
+        message = "provd needs its SSH key to save the cluster's configuration."
+        return impossible(name, message, advice="Run `provd cluster connect`.")
+    if runs_ceph(facts):
+        advice = "Move the data of Ceph to another storage, and remove Ceph first."
+        return impossible(name, "provd cannot bring Ceph back without another node.", advice=advice)
+    if facts.keep_entry:
+        return impossible(
+            name, "No other node can keep its entry.", advice="Rebuild it without `keep_entry`."
+        )
+    if facts.restoration.restore is Restore.CLEAN and facts.guests:
+        message = "A clean system may lack the bridges and mounts that its guests and their backups need."
+        return blocked(name, message, advice="Let provd restore at least the essentials.")
+    return None
+
+
+def _resting_servers(facts: Facts) -> list[Server]:
+    """Those that provd shuts down. In a larger cluster, that is mostly a router with its own network card."""
+    guests = plan_guests(facts.absence, facts).sitting_out if facts.sit_out is not None else ()
+    places = Places(facts.absence, facts)
+    return [
+        it for one in guests if one.status == "running" for it in places.present_servers.of_guest(one.vmid)
+    ]
+
+
+def resting_routers(facts: Facts) -> list[Server]:
+    return [one for one in _resting_servers(facts) if one.role is Role.GATEWAY]
+
+
+def dhcp(facts: Facts) -> Check | None:
+    """provd cannot see which machine hands out leases. A router usually does, and some name servers do."""
+    if not (servers := [one for one in _resting_servers(facts) if one.role in NETWORK]):
+        return None
+    names = listed(list(dict.fromkeys(map(str, servers))))
+    if facts.is_move:
+        message = f"Your network has to do without {names} until {facts.name} is back."
+        advice = (
+            "Write the USB stick now, because network boot needs DHCP. Give provd and your own computer "
+            "static addresses."
+        )
+        return warning("dhcp", message, advice=advice)
+    return warning(
+        "dhcp",
+        f"Network boot needs a DHCP server, but provd shuts down {names}.",
+        advice=f"If that is your DHCP server, run `provd host move {facts.name} --back-up-guests` instead, "
+        "and install from a USB stick. Go on with the rebuild only if another machine hands out addresses.",
+    )
+
+
+def way_to_provd(facts: Facts) -> Check | None:
+    """Behind a router that it has shut down, provd could not even start that again."""
+    if not (routers := resting_routers(facts)):
+        return None
+    name, own = "way to provd", urlsplit(facts.public_url).hostname or ""
+    message = f"provd at {own} may need {routers[0]} to reach {facts.name}, and shuts that guest down."
+    advice = (
+        f"Give provd an address in the network of {facts.name}. If that guest is no router, correct it as in "
+        "`provd manual servers`."
+    )
+    with suppress(ValueError):
+        if (address := facts.comeback.address) is not None:
+            return None if ip_address(own) in address.cidr.network else blocked(name, message, advice=advice)
+    return warning(name, message, advice=advice)

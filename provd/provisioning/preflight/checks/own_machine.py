@@ -1,0 +1,54 @@
+"""Whether provd itself, or the way to it, is gone while a member restarts."""
+
+from collections.abc import Iterator
+
+from provd.baremetal.protection import runs_provd
+from provd.cluster.drain.plan import GuestPlan
+from provd.domain.checks import Check, ok, unknown, warning
+from provd.domain.cluster.cluster import Guest
+from provd.domain.guests.infrastructure_guests import NETWORK
+from provd.domain.text.wording import duration, listed
+from provd.provisioning.preflight.facts import Facts
+from provd.proxmox.read.own_guest import NAME_IT
+from provd.proxmox.read.services import of_provd
+from provd.store import run_marker
+
+
+def _afterwards() -> str:
+    waits = "it waits until you resume the operation."
+    if not run_marker.CONTAINER.exists():
+        return f"Afterwards {waits}"
+    limit = duration(run_marker.LONGEST_ABSENCE)
+    return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
+
+
+def unknown_place(facts: Facts) -> Check | None:
+    """Asks the owner before a member is erased, or its guests are stopped."""
+    if not facts.own_doubt or facts.member is None or not facts.member.online:
+        return None
+    return unknown(
+        "provd",
+        f"provd cannot tell whether it runs on {facts.name}: {facts.own_doubt}.",
+        advice=f"{NAME_IT} If it runs directly on a node, also protect that host.",
+    )
+
+
+def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
+    """`own` is the guest in which provd runs."""
+    if runs_provd(facts.host):
+        yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_afterwards()}")
+    elif own is not None and any(one.vmid == own.vmid for one in plan.shut_down):
+        message = f"{facts.own_guest}, which is shut down. {facts.name} restarts and starts it without provd."
+        yield warning("provd", f"{message} {_afterwards()}")
+    elif facts.own_guest:
+        yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
+    elif (plan.shut_down or plan.restarted) and (question := unknown_place(facts)) is not None:
+        yield question
+    servers = facts.servers().seeing(services=of_provd()).all if plan.shut_down else ()
+    needed = {one.vmid for one in servers if one.role in NETWORK}
+    if routers := [one.label for one in plan.shut_down if one.vmid in needed]:
+        yield warning(
+            "way to provd",
+            f"Your network, and so the way to provd, may depend on {listed(routers)}. {facts.name} "
+            "restarts and starts its guests even if provd cannot reach it.",
+        )

@@ -1,0 +1,24 @@
+"""Whether the image is for the processor of the cluster's members."""
+
+from provd.domain.checks import Check, blocked, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.provisioning.products import Product
+from provd.provisioning.preflight.facts import Facts
+
+
+def processor(facts: Facts) -> Check | None:
+    """Only reports a difference. It does not say that an image fits."""
+    ours = facts.image_processor
+    if ours is None or facts.product is not Product.PVE or not isinstance(facts.survey, Survey):
+        return None
+    theirs = facts.survey.processors
+    own = theirs.get(facts.member.name) if facts.member is not None else None
+    wanted = own or next(iter(theirs.values()), ours)
+    if wanted is ours or (own is None and ours in theirs.values()):
+        return None
+    advice = f"Run `provd image download --processor {wanted} --default`."
+    if own is not None:
+        return blocked(
+            "processor", f"The image is for {ours}, but {facts.name} runs on {own}.", advice=advice
+        )
+    return warning("processor", f"The image is for {ours}, but the cluster runs on {wanted}.", advice=advice)

@@ -1,0 +1,38 @@
+"""Whether provd can suspend the replication from and to a member for its rebuild."""
+
+from provd.cluster.ok_to_stop import protected_volumes
+from provd.cluster.ok_to_stop.replication import deletion, jobs_of
+from provd.domain.checks import Check, blocked, ok
+from provd.domain.cluster.untested import Untested
+from provd.provisioning.preflight.facts import Facts, listed
+
+
+def replication(facts: Facts) -> Check | None:
+    if facts.member is None:
+        return None
+    jobs = jobs_of(facts)
+    if not jobs:
+        return ok("replication", f"{facts.name} has no replication jobs.")
+    evidence = listed([str(job) for job in jobs], 20)
+    if not facts.credentials.ssh_key:
+        return blocked(
+            "replication",
+            f"provd needs its SSH key to suspend the replication jobs of {facts.name}.",
+            evidence,
+            f"Run `provd cluster connect`, or remove the jobs first with {deletion(jobs)}",
+        )
+    guests = listed([str(vmid) for vmid in sorted({job.guest for job in jobs})])
+    return facts.untested(
+        Untested.REPLICATION,
+        f"provd suspends the replication to {facts.name} and completes it afterwards. Meanwhile these guests "
+        f"have no current replica there: {guests}. This was not tested with ZFS on real disks.",
+        evidence,
+    )
+
+
+def copies(facts: Facts) -> Check | None:
+    """The gate only looks at nodes, but a machine keeps its disks when it leaves the cluster."""
+    released = facts.restoration.released_disks
+    if facts.member is not None or (released and released == facts.disk_selection.names):
+        return None
+    return protected_volumes.erased(protected_volumes.copies_on(facts.name, facts.survey, facts.away))

@@ -1,0 +1,98 @@
+"""What a rebuild brings back, changes and loses."""
+
+from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.wording import size
+from provd.host_os.restore.preview import Forecast, Item
+from provd.provisioning.preflight.checks import layout
+from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.facts import Facts
+
+
+def lists(facts: Facts) -> Forecast | None:
+    """None: provd knows no old system."""
+    files = facts.restoration.forecast
+    if files is None and facts.member is None:
+        return None
+    files = files or Forecast(
+        lost=[Item("all settings and data on the system disk, which provd could not read")]
+    )
+    installer = _of_installer(facts)
+    return Forecast(
+        installer.comes_back + files.comes_back,
+        installer.changes + files.changes,
+        installer.lost + files.lost,
+        files.archived,
+    )
+
+
+def _of_installer(facts: Facts) -> Forecast:
+    found, kept = Forecast(), ["the name"]
+    before, after = facts.comeback.address, facts.host.options.address or kept_address(facts)
+    if before is not None and after is not None and before.cidr == after.cidr:
+        kept.append(f"the address {after.cidr}")
+    elif before is not None:
+        found.changes.append(
+            Item(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
+        )
+    if (old := facts.host.layout) is not None and not isinstance(facts.plan, str):
+        kept += layout.kept(old, facts.plan)
+        found.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
+        if old.other_partitions:
+            found.lost.append(Item("other partitions of the system disks", old.other_partitions))
+    found.comes_back.append(Item(", ".join(kept)))
+    if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
+        found.comes_back.append(Item("node ID and votes"))
+    found.changes.append(
+        Item("new SSH keys for the host and for root, empty logs, and provd's root password", is_usual=True)
+    )
+    return found
+
+
+def settings(facts: Facts) -> Check | None:
+    found, restoration = lists(facts), facts.restoration
+    if restoration.unread and restoration.restore is not Restore.CLEAN:
+        message = f"provd could not read the settings of {facts.name}, so they would be lost."
+        return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")
+    if (unused := restoration.unused) is not None:
+        message = (
+            f"{facts.name} is no longer in the cluster. A rebuild does not restore the settings that provd "
+            f"saved on {unused.taken_at:%Y-%m-%d}."
+        )
+        if had := ", ".join(map(str, unused.facts.guests)):
+            message += f" It does not bring back the guests that it had then: {had}."
+        advice = f"To get the settings back, run `provd host replace {facts.host.hostname}` instead."
+        return warning("settings", message, advice=advice)
+    if found is None:
+        return None
+    advice = "Copy what you need to another disk."
+    if restoration.unarchived:
+        room = size(restoration.archive_room)
+        advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
+    if not facts.credentials.ssh_key:
+        advice += " provd restores more after `provd cluster connect`."
+    elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
+        advice += " The choice `everything` restores added packages, users and files."
+    if needed := [str(item) for item in (*found.lost, *found.archived) if item.breaks]:
+        message = f"Guests or the cluster need what would be lost. {'. '.join(needed)}."
+        return blocked("settings", message, advice=advice)
+    sentences = [
+        f"{words}: {titles}."
+        for words, items in (
+            ("This will be lost", found.lost),
+            ("This is only kept in the archive", found.archived),
+        )
+        if (titles := "; ".join(dict.fromkeys(item.title for item in items if not item.is_usual)))
+    ]
+    if sentences:
+        return warning("settings", " ".join(sentences), advice=advice)
+    return ok("settings", f"provd found no setting or data of {facts.name} that would be lost.")
+
+
+def script(facts: Facts) -> Check | None:
+    if not facts.profile.script:
+        return None
+    if problem := facts.restoration.script_problem:
+        message = f"The script of the profile cannot run: {problem}."
+        return blocked("script", message, advice="Put it there, or correct `script` in the profile.")
+    return ok("script", f"The host runs {facts.profile.script} at the end.")

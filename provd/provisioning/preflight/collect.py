@@ -1,0 +1,321 @@
+"""Collects the facts for a preflight from the database, the configuration and the cluster."""
+
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Protocol
+
+import trio
+from attrs import evolve
+
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.baremetal.power.control import PowerControl
+from provd.baremetal.protection import Protection
+from provd.cluster.ok_to_stop.facts import Credentials
+from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.unavailable import Away
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.baremetal.power import PowerDriver, PowerFailed
+from provd.domain.baremetal.processors import Processor
+from provd.domain.cluster.cluster import Guest, Survey
+from provd.domain.cluster.recognition import Lookup
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.final_backup import SitOut
+from provd.domain.hosts import Host, HostId
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.host_os.profile.apply import HostProfiles
+from provd.provisioning.preflight.address_conflicts import Occupants
+from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost
+from provd.provisioning.preflight.install_facts import ComebackReader
+from provd.provisioning.preflight.node_reader import MemberReader
+from provd.provisioning.preflight.restore_facts import RestorationReader
+from provd.provisioning.preflight.unknown_systems import Strangers
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.api.client import LoginRefused
+from provd.proxmox.read.machine import Machine
+from provd.proxmox.read.node_machines import MemberMachines
+from provd.store import hosts, images, operations
+from provd.store.baremetal import boot_consents, hardware
+from provd.store.cluster import nodes as members
+from provd.store.database import Db, Store, now
+from provd.store.host_os import config_backup
+from provd.store.images import Image
+
+ASK_SECONDS = 19.0
+"""Time limit for questions to the cluster. What it does not answer is unknown."""
+
+POWER_SECONDS = 8.0
+"""Time limit for the power driver of the host."""
+
+
+class Ask(Protocol):
+    """`ClusterConnection.survey`."""
+
+    def __call__(
+        self, password: Secret | None = None, *, avoid: Collection[str] = (), node_details: bool = True
+    ) -> Awaitable[Survey]: ...
+
+
+MachineOf = Callable[[str], Awaitable[Machine | None]]
+"""`ClusterAdmin.machine_of`."""
+
+LastGuests = Callable[[str], Sequence[Guest] | None]
+"""`ClusterConnection.last_guests`."""
+
+
+class Preflight:
+    def __init__(
+        self,
+        config: Config,
+        store: Store,
+        server_types: ServerTypes,
+        survey: Ask,
+        machine_of: MachineOf,
+        last_guests: LastGuests,
+        absences: AbsenceReader,
+        access: ClusterAccess,
+        protection: Protection,
+        power: PowerControl,
+        comeback: ComebackReader,
+        restoration: RestorationReader,
+        members: MemberMachines,
+        reader: MemberReader,
+        boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
+        image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
+        strangers: Strangers | None = None,
+        refusal: Callable[[], str] = str,
+        occupants: Occupants | None = None,
+    ) -> None:
+        """`refusal` says why provd changes no machine at all."""
+        self._refusal = refusal
+        self._config = config
+        self._store = store
+        self._server_types = server_types
+        self._survey = survey
+        self._machine_of = machine_of
+        self.last_guests = last_guests
+        self.absences = absences
+        self._access = access
+        self._protection = protection
+        self._power = power
+        self.comeback = comeback
+        self._members = members
+        self._reader = reader
+        self._restoration = restoration
+        self._boot_mode = boot_mode
+        self._image_processor = image_processor
+        self._strangers = strangers
+        self._occupants = occupants
+
+    async def collect(
+        self,
+        host_id: HostId,
+        password: Secret | None = None,
+        *,
+        drain: bool | None = None,
+        restart_guests: bool = False,
+        sit_out: SitOut | None = None,
+        keep_entry: bool = False,
+        is_move: bool = False,
+        new_cluster: str = "",
+        disks: tuple[str, ...] = (),
+        restore: Restore | None = None,
+        future: Host | None = None,
+    ) -> Facts:
+        """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
+
+        `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
+        and `future` the stored host.
+        """
+        self.absences.admin.forget_logins()
+        host = future or self._store.read(lambda db: hosts.get(db, host_id))
+        before = self._store.read(Away.read)
+        lookup = await self.look_up(host, password)
+        survey = lookup.survey
+        still_member = False
+        if self._server_types.is_standalone(host):
+            still_member = lookup.node(host.hostname) is not None or self._access.joins(host)
+            survey = None
+        # Read the database last, so that none of its facts is older than the cluster's response.
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, future))
+        member = facts.member
+        machine = await self._machine_of(member.name) if member is not None and member.online else None
+        if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
+            found = evolve(facts.host, layout=machine.layout)
+            facts = evolve(facts, host=found, plan=plan_or_reason(self._config, facts.server_type, found))
+        if member is not None and member.online and facts.credentials.ssh_key:
+            facts = evolve(facts, risks=await self._reader.risks(member.name))
+        elif member is not None and member.online:
+            facts = evolve(facts, listed_backups=await self._reader.backups(member.name, password))
+        default = self._store.read(lambda db: images.default(db, facts.product))
+        planned = self._access.created
+        if planned is not None and not planned.exists and self._access.joins(host):
+            new_cluster = planned.name
+        facts = evolve(
+            facts,
+            machine=machine.identity if machine is not None else None,
+            contents=machine.contents if machine is not None else {},
+            disks_unread=machine.unread if machine is not None else "",
+            backups=machine.backups if machine is not None else 0,
+            lookup=lookup,
+            still_member=still_member,
+            comeback=await self.comeback.read(host, facts.cluster, default, password),
+            power=await self._find_power(host),
+            restart_guests=restart_guests,
+            sit_out=sit_out,
+            keep_entry=keep_entry,
+            is_move=is_move,
+            away=before | facts.away,
+            new_cluster=new_cluster,
+            stranger=await self._find_stranger(facts, lookup),
+        )
+        facts = await self.absences.add_to(facts, facts.absence)
+        return await self._with_occupants(await self._restoration.add_to(facts, restore, password))
+
+    async def foresee(self, host: Host, survey: Survey | str) -> Facts:
+        """For a host that `survey` assumes to be dead. Its address and its power are not looked at."""
+        facts = self._store.read(lambda db: self._facts(db, host.id, survey, None, False, (), host))
+        image = self._store.read(lambda db: images.default(db, facts.product))
+        facts = evolve(
+            facts,
+            lookup=await self.recognize(host, survey, None),
+            comeback=await self.comeback.read(host, facts.cluster, image, None),
+        )
+        return await self._restoration.add_to(facts, None, None)
+
+    async def collect_member(self, host_id: HostId, password: Secret | None = None) -> Facts:
+        """Only what the API and the database know, for a member that is not rebuilt. Raises `NotFound`."""
+        host, before = self._store.read(lambda db: hosts.get(db, host_id)), self._store.read(Away.read)
+        survey = await self._ask(host, password, node_details=False)
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, True, ()))
+        return evolve(facts, away=before | facts.away)
+
+    async def look_up(self, host: Host, password: Secret | None) -> Lookup:
+        """Ask the cluster, and search the machine of `host` among its members."""
+        return await self.recognize(host, await self._ask(host, password), password)
+
+    async def recognize(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
+        return await self._members.look_up(host, survey, password)
+
+    async def collect_comeback(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
+        """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
+        survey = await self._ask(host, password, node_details=False)
+        facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
+        facts = await self._restoration.add_snapshot_to(facts)
+        return evolve(facts, comeback=await self.comeback.read(host, facts.cluster, image, password))
+
+    def _facts(
+        self,
+        db: Db,
+        host_id: HostId,
+        survey: Survey | str | None,
+        password: Secret | None,
+        drain: bool | None,
+        disks: tuple[str, ...],
+        future: Host | None = None,
+    ) -> Facts:
+        host = future or hosts.get(db, host_id)
+        if disks:
+            host = evolve(host, options=evolve(host.options, disks=disks))
+        server_type = self._server_types.of(host)
+        product = self._server_types.product_of(host)
+        image = images.default(db, product)
+        elsewhere = self._config.proxmox.installer_url
+        told = hardware.get(db, host_id)
+        has = self._access.credentials
+        return Facts(
+            at=now(),
+            host=host,
+            busy=self._refusal() or operations.busy(db, host),
+            protected=self._protection.permanent(host),
+            own_guest=self._protection.own_guest_on(host),
+            own_vmid=own.vmid if (own := self._protection.own_guest.last) else 0,
+            own_doubt=self._protection.own_guest.doubt,
+            server_type=server_type,
+            product=product,
+            plan=plan_or_reason(self._config, server_type, host),
+            profile=HostProfiles(self._server_types).of(host),
+            image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
+            image_is_new=not elsewhere and image is not None and image.proven_by is None,
+            image_refuted_by=image.refuted_by if image is not None and not elsewhere else None,
+            boot_mode=self._boot_mode(image),
+            image_processor=self._image_processor(image),
+            public_url=self._config.server.public_url,
+            ssh=self._config.ssh,
+            network_confirmed=self._config.network_confirmed,
+            accepted_boot_doubts=boot_consents.of(db, host),
+            has_network_booted=hosts.has_network_booted(db, host.mac),
+            hardware=told.hardware if told is not None else None,
+            others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),
+            survey=survey,
+            away=Away.read(db),
+            last_guests=self.last_guests(host.hostname),
+            credentials=Credentials(
+                password=(password or has.password) is not None,
+                token=has.token is not None,
+                ssh_key=has.key is not None,
+            ),
+            drain=self._config.proxmox.drain if drain is None else drain,
+        )
+
+    async def _find_stranger(self, facts: Facts, lookup: Lookup) -> str:
+        is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
+        is_known = (
+            is_known or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
+        )
+        if self._strangers is None or is_known:
+            return ""
+        known = {str(address) for other in facts.others for address in other.addresses}
+        known |= {one.address for one in self._store.read(members.everyone)}
+        return await self._strangers.find(facts.host, known)
+
+    async def _with_occupants(self, facts: Facts) -> Facts:
+        if self._occupants is None:
+            return facts
+        own = {facts.host.mac, *(one.mac for one in facts.comeback.cards)}
+        ask_node = facts.cluster is not None and facts.credentials.ssh_key
+        found = [await self._occupants.find(one, own, ask_node=ask_node) for one in facts.new_addresses]
+        return evolve(facts, occupants=tuple(filter(None, found)))
+
+    async def _find_power(self, host: Host) -> PowerDriver | str | None:
+        with trio.move_on_after(POWER_SECONDS):
+            try:
+                return await self._power.find_working(host)
+            except PowerFailed as exc:
+                return str(exc)
+        return "its power driver did not answer in time"
+
+    async def _ask(
+        self, host: Host, password: Secret | None, *, node_details: bool = True
+    ) -> Survey | str | None:
+        """Ask another member than the host, because an isolated node only sees itself.
+
+        If there is none, ask the host. Returns the reason if nobody answers.
+        """
+        if not self._access.exists:
+            return None
+        survey = partial(self._survey, password, node_details=node_details)
+        with trio.move_on_after(ASK_SECONDS):
+            try:
+                return await survey(avoid={host.hostname})
+            except LoginRefused as exc:
+                return str(exc)
+            except ClusterFailed as exc:
+                failure = str(exc)
+            try:
+                by_itself = await survey()
+            except ClusterFailed:
+                return failure
+            with suppress(ClusterFailed):  # the members that it has just listed
+                return await survey(avoid={host.hostname})
+            return by_itself
+        return f"no response within {ASK_SECONDS:.0f} s"
+
+
+def _other(host: Host) -> OtherHost:
+    wanted = host.options.address
+    known = (wanted.cidr.ip if wanted is not None else host.ip, *(host.options.links or ()))
+    return OtherHost(hostname=host.hostname, addresses=tuple(one for one in known if one is not None))

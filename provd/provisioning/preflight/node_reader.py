@@ -1,0 +1,44 @@
+"""Asks a running member what its cluster does not know. Each method returns the reason if that fails."""
+
+from urllib.parse import quote
+
+import trio
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.text.secrets import Secret
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.api.responses import rows
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.read.risks import Risks, parse_risks, risks_command
+
+READ_SECONDS = 15.0
+
+
+@frozen(eq=False)
+class MemberReader:
+    admin: ClusterAdmin
+    connection: ClusterConnection
+
+    async def risks(self, node: str) -> Risks | str:
+        """Needs the SSH key."""
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                async with self.admin.open_node(node) as session:
+                    return parse_risks(await session.run(risks_command(node)))
+            except (ClusterFailed, SshFailed) as exc:
+                return str(exc)
+        return f"no response within {READ_SECONDS:.0f} s"
+
+    async def backups(self, node: str, password: Secret | None) -> int | str:
+        """How many backups of guests are in its storage `local`, for access without an SSH key."""
+        path = f"/nodes/{quote(node, safe='')}/storage/local/content?content=backup"
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                member = await self.connection.member(password)
+                if not member.is_root:  # The API silently omits what a token may not restore.
+                    return f"{member.user} may not see all backups"
+                return len(rows(await member.get(path), f"{member.name}{path}"))
+            except ClusterFailed as exc:
+                return str(exc)
+        return f"no response within {READ_SECONDS:.0f} s"

@@ -1,0 +1,153 @@
+"""Reads the system that a rebuild would restore, and adds it to the facts."""
+
+import re
+from contextlib import suppress
+
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.config.provisioning import Config
+from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup import from_api
+from provd.host_os.config_backup.collect import Detail
+from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.profile import own_script
+from provd.host_os.restore import network
+from provd.host_os.restore.address import choose_address
+from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.preview import Forecast, Item, forecast
+from provd.provisioning.preflight.facts import Facts, Restoration
+from provd.provisioning.preflight.peer import find_peer
+from provd.store.baremetal import disk_selections
+from provd.store.cluster import safeguards
+from provd.store.database import Db
+from provd.store.host_os import config_backup
+
+READ_SECONDS = 45.0
+
+DEBIAN = {"8": "bookworm", "9": "trixie", "10": "forky"}
+"""By the major release of Proxmox VE."""
+
+_PRESENT_DATA = re.compile(
+    r"provd/(stock|unmeasured|covered|not-uncovered|guests|guest-volumes|storage-places|datasets|volumes)"
+)
+"""A snapshot restores the settings, but it is today's data that is erased."""
+
+
+async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
+    old = plan.old.release
+    release = DEBIAN.get(str(facts.image).partition(".")[0], old) if old else ""
+    return await trio.to_thread.run_sync(forecast, plan, release)
+
+
+def _with_present_data(saved: Settings, present: Settings) -> Settings:
+    return Settings(
+        {path: one for path, one in saved.entries.items() if not _PRESENT_DATA.fullmatch(path)}
+        | {path: one for path, one in present.entries.items() if _PRESENT_DATA.fullmatch(path)}
+    )
+
+
+def _released_disks(db: Db, pinned: Snapshot | None) -> tuple[str, ...]:
+    if pinned is None or pinned.operation_id is None or safeguards.of(db, pinned.operation_id).stayed is None:
+        return ()
+    selection = disk_selections.find(db, pinned.operation_id)
+    return selection.names if selection is not None else ()
+
+
+@frozen(eq=False)
+class RestorationReader:
+    config: Config
+    old_system: OldSystem
+
+    async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
+        """`restore` None: as chosen for an unfinished rebuild, else the essentials."""
+        pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
+        restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
+        found, saved = Restoration(restore=restore, script_problem=await self._script_problem(facts)), None
+        found = evolve(
+            found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))
+        )
+        found = evolve(found, is_last_node=pinned is not None and pinned.facts.revival is not None)
+        if facts.member is not None and facts.member.online:
+            try:
+                with trio.fail_after(READ_SECONDS):
+                    found = evolve(
+                        found, present=await self.old_system.read(facts.member.name, password, Detail.SIZES)
+                    )
+            except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+                found = evolve(found, unread=str(exc) or f"no response within {READ_SECONDS:.0f} s")
+        if pinned is not None and pinned.has_archive and facts.survey is not None:
+            try:
+                saved = await self.old_system.open(pinned)
+            except (StoreError, ProfileFailed) as exc:
+                found = found if found.present else evolve(found, unread=str(exc))
+        if found.present is not None:
+            facts = self._with_installer_settings(facts, found.present)
+            if saved is not None:
+                saved = _with_present_data(saved, found.present)
+        is_unlisted = isinstance(facts.survey, Survey) and facts.member is None
+        if is_unlisted and saved is None and restore is not Restore.CLEAN:
+            latest = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
+            found = evolve(found, unused=latest)
+        source = pinned if found.present is None and saved is not None else None
+        is_static = facts.host.options.address is not None or facts.comeback.address is not None
+        if found.present is None and saved is None and is_static:
+            source = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
+            if source is not None and source.has_archive:
+                with suppress(StoreError, ProfileFailed):  # This rebuild restores nothing from it.
+                    found = evolve(found, last_saved=await self.old_system.open(source))
+        facts = self._with_newest_address(facts, found.present or saved or found.last_saved, source)
+        if (old := saved or found.present) is not None and old.source:
+            plan = self.old_system.plan(facts.host, old, restore, 0 if found.present is None else None)
+            lists = await forecast_for(plan, facts)
+            if pinned is not None and saved is not None and found.present is not None:
+                since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
+                lists.lost.append(
+                    Item(f"{since}: provd restores those settings until the host has no unfinished steps")
+                )
+            entry = facts.member or (pinned.facts.membership if pinned else None)
+            found = evolve(found, plan=plan, forecast=lists, links=entry.links if entry else {})
+        facts = evolve(facts, restoration=found)
+        return evolve(facts, peer=await find_peer(self.old_system, facts, password))
+
+    async def add_snapshot_to(self, facts: Facts) -> Facts:
+        """For a running rebuild, which has saved the system already."""
+        pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
+        if pinned is None or not pinned.has_archive:
+            return facts
+        plan = self.old_system.plan(facts.host, await self.old_system.open(pinned), pinned.facts.restore)
+        return evolve(facts, restoration=Restoration(plan=plan, links=pinned.facts.membership.links))
+
+    def _with_newest_address(self, facts: Facts, system: Settings | None, source: Snapshot | None) -> Facts:
+        """In place of an option that provd only remembers."""
+        if facts.host.address_used_at is None:
+            return facts
+        choice = choose_address(facts.host, system, source, facts.member)
+        host = choice.given_to(facts.host)
+        plan = plan_or_reason(self.config, facts.server_type, host)
+        return evolve(facts, host=host, plan=plan, address_choice=choice)
+
+    def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
+        """Adds address, domain and time zone where no other source has them, as without an SSH key."""
+        if facts.comeback.address is None:
+            facts = evolve(facts, comeback=evolve(facts.comeback, address=network.static_address(present)))
+        if present.source != "api":
+            return facts
+        host = evolve(facts.host, layout=from_api.layout(present, facts.name, facts.host.layout or Layout()))
+        plan = plan_or_reason(self.config, facts.server_type, host)
+        return facts if isinstance(plan, str) else evolve(facts, host=host, plan=plan)
+
+    async def _script_problem(self, facts: Facts) -> str:
+        try:
+            if facts.profile.script:
+                await own_script.read(self.old_system.profiles.scripts / facts.profile.script)
+        except ProfileFailed as exc:
+            return str(exc)
+        return ""

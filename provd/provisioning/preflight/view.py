@@ -1,0 +1,196 @@
+"""The result of a preflight, for the API and the command line."""
+
+from collections.abc import Sequence
+from datetime import datetime
+from typing import Annotated, TypedDict
+
+from attrs import evolve
+
+from provd.cluster.drain.placement import Way
+from provd.cluster.drain.plan import plan_guests
+from provd.cluster.final_backup.plan import BackupPlan
+from provd.cluster.ok_to_stop.guests import immovable
+from provd.domain.checks import Check, CheckView, Result, check_view
+from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.recognition import stable_name
+from provd.domain.hosts import HostId
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.restore.preview import Forecast, Item
+from provd.provisioning.preflight.checks.restore import lists
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.store.database import timestamp
+
+
+class PreflightCheckView(CheckView):
+    overridable: bool
+    """A rebuild can be started anyway, with the host's name in `force`."""
+    note: bool
+    """A warning that only informs: there is nothing to do about it."""
+    routine: bool
+    """A note that only repeats what you have asked for."""
+    href: str
+    """The page of the dashboard that resolves it; empty if there is none."""
+
+
+class ForecastItemView(TypedDict):
+    text: str
+    """One line for people, with the first names."""
+    title: str
+    names: Sequence[str]
+    size: int | None
+    """In bytes."""
+    blocks: bool
+    usual: bool
+    """Every system has such things, so it needs no attention."""
+
+
+class ForecastView(TypedDict):
+    comes_back: Sequence[ForecastItemView]
+    changes: Sequence[ForecastItemView]
+    archived: Sequence[ForecastItemView]
+    """It does not come back, but provd keeps a copy for some time."""
+    lost: Sequence[ForecastItemView]
+
+
+class GivenUpView(TypedDict):
+    vmid: int
+    name: str
+    node: str
+    text: str
+    """For people. It names the node of a guest that is on another node."""
+
+
+class PreflightView(TypedDict):
+    host_id: HostId
+    hostname: str
+    at: Annotated[str, datetime]
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    message: str
+    overridable: bool
+    """All blocked checks can be overridden."""
+    erases: Sequence[str]
+    """The disks that a rebuild erases, as the configuration names them."""
+    disks: Sequence[str]
+    """The same disks with model and size, if known."""
+    serials: Sequence[str]
+    """The same disks by serial number, for `disks` of the request. Empty: not all are known."""
+    member: bool
+    """The cluster lists the host."""
+    only_node: bool
+    """It lists no other one, so a rebuild needs `back_up_guests`."""
+    guests: Sequence[str]
+    """On that node, as far as they are known."""
+    given_up: Sequence[GivenUpView]
+    """The guests that are given up if you override the blocked checks. The others move, or lose nothing."""
+    restarting: Sequence[str]
+    """The guests that must restart to migrate, and need `restart_guests` for that."""
+    interrupted: Sequence[str]
+    """All running guests that restart if they migrate, also the containers of HA."""
+    sitting_out: Sequence[str]
+    """The guests that go through a backup, or that need `back_up_guests` for that."""
+    back_up_guests: bool
+    backup_storage: str
+    """It takes their backups. Empty: none is needed, or none is fit."""
+    backup_storages: Sequence[str]
+    """All that are fit."""
+    can_move_guests: bool
+    drain: bool
+    can_drain: bool
+    restart_guests: bool
+    restore: Restore
+    untested: Sequence[Untested]
+    """The parts of this rebuild that need your consent, in `accept_untested` of the request."""
+    accept_untested: Sequence[Untested]
+    forecast: ForecastView | None
+    """What becomes of the old system, if there is one."""
+    steps: Sequence[str]
+    """What the operation would do, in order. Empty in a check of several hosts."""
+    checks: Sequence[PreflightCheckView]
+
+
+def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
+    erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
+    selection, guests = facts.disk_selection, plan_guests(facts.absence, facts)
+    backups = BackupPlan.of(facts.absence, facts)
+    serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
+    return {
+        "host_id": report.host_id,
+        "hostname": report.hostname,
+        "at": timestamp(report.at),
+        "verdict": report.verdict,
+        "message": report.message,
+        "overridable": report.overridable,
+        "erases": erases,
+        "disks": [disk.detailed for disk in selection.chosen] or erases,
+        "serials": serials if all(serials) else [],
+        "member": facts.member is not None,
+        "only_node": facts.is_only_node,
+        "guests": [guest.label for guest in facts.guests],
+        "given_up": given_up_view(report),
+        "restarting": [one.guest.label for one in guests.moves if one.way is Way.RESTARTS],
+        "interrupted": [one.label for one in guests.restarted],
+        "sitting_out": [one.label for one in guests.sitting_out or immovable(facts.absence, facts)],
+        "back_up_guests": facts.sit_out is not None,
+        "backup_storage": backups.decided().storage if backups else "",
+        "backup_storages": list(backups.choices) if backups else [],
+        "can_move_guests": evolve(facts, drain=True).drains,
+        "drain": facts.drain,
+        "can_drain": facts.credentials.ssh_key and facts.member is not None,
+        "restart_guests": facts.restart_guests,
+        "steps": steps,
+        "restore": facts.restoration.restore,
+        "untested": untested_parts(report.checks),
+        "accept_untested": facts.accept_untested,
+        "forecast": forecast_view(found, report) if (found := lists(facts)) else None,
+        "checks": [preflight_check_view(check) for check in report.checks],
+    }
+
+
+def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
+    return [Untested(check.name) for check in checks if check.needs_consent]
+
+
+def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:
+    def text(guest: Guest) -> str:
+        return guest.label if guest.node.lower() == report.hostname else f"{guest.label} on {guest.node}"
+
+    return [
+        {"vmid": one.vmid, "name": one.name, "node": one.node, "text": text(one)} for one in report.given_up
+    ]
+
+
+def preflight_check_view(check: Check) -> PreflightCheckView:
+    return {
+        **check_view(check),
+        "overridable": check.blocks and not check.final,
+        "note": check.is_note,
+        "routine": check.is_note and check.routine,
+        "href": check.href,
+    }
+
+
+def forecast_view(found: Forecast, report: PreflightReport) -> ForecastView:
+    def views(items: Sequence[Item]) -> Sequence[ForecastItemView]:
+        return [
+            {
+                "text": str(one),
+                "title": one.heading,
+                "names": one.names,
+                "size": one.size,
+                "blocks": one.breaks,
+                "usual": one.is_usual,
+            }
+            for one in items
+        ]
+
+    names = tuple(one["text"] for one in given_up_view(report))
+    guests = [Item("guests that you give up", names, breaks=True)] if names else []
+    return {
+        "comes_back": views(found.comes_back),
+        "changes": views([*found.changes, *found.saved]),
+        "archived": views(found.archived),
+        "lost": views([*guests, *found.lost]),
+    }

@@ -1,0 +1,35 @@
+"""What differs in the rebuild of the only node: it leaves no cluster, and comes back as the last node."""
+
+from collections.abc import Iterator
+
+from attrs import evolve
+
+from provd.baremetal import boot_steps
+from provd.cluster.last_node import steps
+from provd.cluster.leave import steps as leave
+from provd.domain.errors import Reason
+from provd.operations.context import Context
+from provd.operations.definition import Definition
+from provd.operations.step import Step
+from provd.provisioning.rebuild.steps import only_node
+
+_INSTEAD = {leave.RELEASE.name: only_node.RELEASE, leave.LEAVE.name: only_node.RESTART}
+
+
+def _steps(step: Step) -> Iterator[Step]:
+    if step.name in _INSTEAD:
+        yield evolve(step, when=lambda it: step.when(it) and not it.options.is_only_node)
+        yield _INSTEAD[step.name]
+    elif step.name in (boot_steps.BOOT.name, boot_steps.START_INSTALLER.name):
+        yield steps.while_old_system_is_off(step)
+    else:
+        yield step
+
+
+def with_only_node(rebuild: Definition) -> Definition:
+    def explain(context: Context, reason: Reason) -> Reason:
+        advice = only_node.way_on(context) if context.plans(only_node.RELEASE.name) else ()
+        return rebuild.explain(context, evolve(reason, advice=[*reason.advice, *advice]))
+
+    phases = [evolve(one, steps=[new for old in one.steps for new in _steps(old)]) for one in rebuild.phases]
+    return evolve(rebuild, phases=phases, explain=explain)

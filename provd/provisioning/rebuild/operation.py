@@ -1,0 +1,306 @@
+"""A rebuild, and the rejoin that repeats its end on the system that it has installed."""
+
+from collections.abc import Iterable, Sequence
+
+from attrs import evolve
+
+from provd.baremetal import boot_steps
+from provd.baremetal.images.installer_mode import installer_of
+from provd.baremetal.installer import memory
+from provd.cluster.drain import steps as guests
+from provd.cluster.final_backup import back_up
+from provd.cluster.final_backup import restore as bring_back
+from provd.cluster.guests import autostart, restore_steps
+from provd.cluster.join import weighted_votes
+from provd.cluster.leave import steps as leave
+from provd.cluster.qdevice import steps as qdevice
+from provd.cluster.replication import steps as replication
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.baremetal.identity import HostIdentity
+from provd.domain.checks import Check
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, StaticAddress
+from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
+from provd.domain.operations import (
+    Departure,
+    Operation,
+    OperationOptions,
+)
+from provd.domain.provisioning.products import Product
+from provd.host_os.apt import match_versions
+from provd.host_os.ceph import steps
+from provd.host_os.config_backup import archive_step, save_step
+from provd.operations.context import Context, Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.progress.timeline import MILESTONES
+from provd.operations.step import Step
+from provd.provisioning.hosts import inventory_outbox
+from provd.provisioning.rebuild.steps import join, restore, set_up, start_servers, temporary_key
+from provd.store import hosts, images, operations
+from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
+from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
+from provd.store.host_changes import Change
+
+SAVE_AND_EMPTY = (
+    save_step.SNAPSHOT,
+    archive_step.ARCHIVE,
+    back_up.SET_ASIDE,
+    guests.START_MAINTENANCE,
+    guests.MOVE_GUESTS,
+    back_up.BACK_UP_GUESTS,
+    replication.SUSPEND_REPLICATION,
+)
+PREPARE = (*SAVE_AND_EMPTY, steps.STOP_CEPH, leave.RELEASE_FOR_REBUILD)
+"""A member works as before until the last of these has ended."""
+
+BEFORE_JOIN = (
+    join.CONFIRM,
+    restore.PACKAGES,
+    restore.FILES,
+    restore.NETWORK,
+    set_up.NETWORK,
+    set_up.DATA_DISKS,
+    set_up.PROFILE,
+    match_versions.MATCH_VERSIONS,
+    set_up.RESTART,
+    join.WAIT_TO_JOIN,
+)
+
+AFTER_JOIN = (
+    restore.SDN,
+    join.FINISH_JOIN,
+    weighted_votes.RESTORE_VOTES,
+    qdevice.CONNECT_QDEVICE,
+    steps.START_CEPH,
+    restore.SERVICES,
+    set_up.FINISH_PROFILE,
+    restore.COMPARE,
+    autostart.START_GUESTS,
+    temporary_key.REMOVE_KEY,
+    replication.RESUME_REPLICATION,
+    guests.END_MAINTENANCE,
+    *bring_back.STEPS,
+    guests.RETURN_GUESTS,
+    steps.WAIT_FOR_CEPH,
+)
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    prepare_installation(services, change, host, operation, options)
+    boot_consents.put(change.db, host, operation.id, options.accepted_boot_doubts)
+    if options.member is not None:
+        departures.put(change.db, operation.id, Departure.of(options.member, options))
+        safeguards.put(change.db, operation.id, options.safeguards)
+        save_step.begin_snapshot(change, host, operation, options)
+    elif options.onto is None:
+        boot_steps.offer_installer(services, change, host, operation)
+    save_step.choose_restore(change, host, options.restore)
+
+
+def prepare_installation(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    """Save what the new system needs, without offering the installer. Raises `Conflict`."""
+    if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
+        raise Conflict(f"{host.hostname} is {host.state} and cannot be rebuilt now")
+    if host.protected:
+        raise Conflict(f"{host.hostname} is protected: {host.protected}")
+    rejoins.forget(change.db, host.id)
+    services.keys.create(change, operation, options.temporary_key)
+    if options.onto is None:
+        _prepare_installer(services, change, host, operation, options)
+    else:
+        manual_installs.put(change.db, operation.id, options.onto)
+    if options.kept_address is not None and options.kept_address != host.options.address:
+        _keep_address(change, host, operation, options.kept_address)
+    if options.overridden:
+        _record_overridden(change, host, operation, options.overridden)
+
+
+def _prepare_installer(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    _expect_machine(change, host, operation, options)
+    if options.layout is not None:
+        hosts.set_layout(change.db, host.id, options.layout)
+    if options.system_disks is not None:
+        disk_selections.put(change.db, operation.id, options.system_disks)
+    if options.first_network is not None:
+        first_networks.put(change.db, operation.id, options.first_network)
+    if not services.config.proxmox.installer_url:
+        _choose_image(change, host, operation, services.profiles.server_types.product_of(host))
+
+
+def _start_rejoin(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if rejoins.of(change.db, host.id, change.at) is None:
+        is_member = host.state is State.FAILED and join.has_joined(change.db, host.id)
+        way = (
+            f"It has joined the cluster. {join.MARK_AS_READY}"
+            if is_member
+            else "Rebuild, replace or add it again."
+        )
+        raise Conflict(
+            f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
+            f"provd's temporary key was removed from the host. {way}"
+        )
+    change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
+
+
+def _check(context: Context) -> None:
+    if context.ending is None:
+        context.services.keys.check(context)
+    if context.must_leave:
+        context.services.last_check.require_image(context)
+
+
+def _resume(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    if BOOTS[host.state] is Boots.INSTALLER:
+        hosts.arm(change.db, host.id, services.deadlines.installer_end(host, operation, change.at))
+
+
+def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    joined = join.has_joined(change.db, host.id)
+    result = "in the cluster" if joined else "ready, without a cluster"
+    host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
+    created_cluster.finish(change.db, host.id)
+    rejoins.forget(change.db, host.id)
+    identities.update(change.db, host.id, HostIdentity.after_success)
+    node_machines.after_erasing(change.db, host, joined=joined)
+    inventory_outbox.put(change, services.config.infrastructure, host, operation)
+
+
+def _expect_machine(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+    trust = options.trust_first_machine
+    identities.update(
+        change.db, host.id, lambda known: known.before_rebuild(options.machine, trust_first=trust)
+    )
+    if trust:
+        change.note(
+            NewActivity(
+                event=Event.HOST_MACHINE_CONFIRMED,
+                message=f"{operation.started_by} trusts the first machine that answers as {host.mac}, "
+                "for this rebuild",
+                host_id=host.id,
+                operation_id=operation.id,
+            )
+        )
+
+
+def _keep_address(change: Change, host: Host, operation: Operation, address: StaticAddress) -> None:
+    hosts.set_options(change.db, host.id, evolve(host.options, address=address))
+    hosts.use_address(change.db, host.id, change.at)
+    message = f"{host.hostname} keeps its address: {address.cidr} was saved as its option `address`"
+    change.note(
+        NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id, operation_id=operation.id)
+    )
+
+
+def _record_overridden(change: Change, host: Host, operation: Operation, checks: Sequence[Check]) -> None:
+    names = ", ".join(check.name for check in checks)
+    reasons = " ".join(check.message for check in checks)
+    change.note(
+        NewActivity(
+            event=Event.REBUILD_OVERRIDDEN,
+            message=f"{operation.started_by} overrode these checks: {names}. {reasons}",
+            level=Level.WARNING,
+            host_id=host.id,
+            operation_id=operation.id,
+        )
+    )
+
+
+def _choose_image(change: Change, host: Host, operation: Operation, product: Product) -> None:
+    """This operation installs the image that is the default now, even if the default changes."""
+    image = images.default(change.db, product)
+    if image is None:
+        raise Conflict(
+            f"there is no image to install: import an ISO of {product.label} with"
+            " `provd image import FILE.iso` or on the Images page"
+        )
+    operations.set_image(change.db, operation.id, image.id)
+    installer = installer_of(image)
+    if not memory.fits(installer, host.memory_mib):
+        change.note(
+            NewActivity(
+                event=Event.HOST_MEMORY_LOW,
+                message=f"{host.hostname} has {host.memory_mib} MiB of memory, but the installer of "
+                f"{image.release} needs {memory.memory_needed(installer)} MiB for a network boot",
+                level=Level.WARNING,
+                host_id=host.id,
+            )
+        )
+
+
+def in_state(state: State, *taken: Step) -> Phase:
+    return Phase(state, MILESTONES[state].title, taken)
+
+
+def _unless_joined(step: Step) -> Step:
+    """A member must not restart, change its network or join again."""
+    return evolve(step, when=lambda it: step.when(it) and join.JOIN.name not in it.done)
+
+
+def _start_guests_once(step: Step) -> Step:
+    """The owner may have shut guests down since they were started."""
+    if step is not autostart.START_GUESTS:
+        return step
+    return evolve(step, when=lambda it: step.when(it) and step.name not in it.done)
+
+
+def with_servers(some: Iterable[Step]) -> list[Step]:
+    """A restore can outlast the temporary key, and its failure must not fail the node."""
+    return list(start_servers.with_servers(some, after=temporary_key.REMOVE_KEY))
+
+
+_LOST_GUESTS = evolve(
+    restore_steps.RESTORE_GUESTS, when=lambda it: restore_steps.RESTORE_GUESTS.name in it.owed
+)
+
+READY = Phase(State.READY, "Ready")
+
+PHASES = [
+    Phase("turn", "Prepare to leave", PREPARE),
+    in_state(State.PXE_READY, leave.LEAVE, boot_steps.BOOT),
+    in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, boot_steps.START_INSTALLER),
+    in_state(State.INSTALLING, boot_steps.INSTALL),
+    in_state(State.INSTALLED, boot_steps.START_SYSTEM),
+    in_state(State.FIRST_BOOT, set_up.LOG_IN, *BEFORE_JOIN),
+    in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
+    READY,
+]
+"""Without the steps for servers and for guests that have lost their disks."""
+
+*_UNTIL_JOIN, _JOIN, _ = (evolve(phase, steps=with_servers(phase.steps)) for phase in PHASES)
+
+REBUILD = Definition(
+    phases=[
+        *_UNTIL_JOIN,
+        evolve(_JOIN, steps=[*_JOIN.steps, _LOST_GUESTS, start_servers.CHECK_RESTART]),
+        READY,
+    ],
+    on_start=_start,
+    on_run=_check,
+    on_resume=_resume,
+    on_success=_complete,
+    on_failure=temporary_key.keep_for_retry,
+)
+
+REJOIN = evolve(
+    REBUILD,
+    phases=[
+        in_state(State.FIRST_BOOT, set_up.LOG_IN, *with_servers(map(_unless_joined, BEFORE_JOIN))),
+        in_state(
+            State.JOINING,
+            _unless_joined(join.JOIN),
+            *with_servers(map(_start_guests_once, AFTER_JOIN)),
+            _LOST_GUESTS,
+            start_servers.CHECK_RESTART,
+        ),
+        READY,
+    ],
+    on_start=_start_rejoin,
+)

@@ -1,0 +1,252 @@
+"""Checks the request for a rebuild, and starts it. Its steps are in `kinds/rebuild.py`."""
+
+from collections.abc import Sequence
+from typing import Annotated
+
+from attrs import evolve, frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.cluster.final_backup.plan import BackupPlan
+from provd.cluster.ok_to_stop.replication import jobs_of
+from provd.domain.checks import Result
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.names import parse_disk
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.guests.final_backup import SitOut
+from provd.domain.hosts import HostId
+from provd.domain.operations import (
+    LONGEST_TEST_MINUTES,
+    Guests,
+    Kind,
+    Operation,
+    OperationOptions,
+    Safeguards,
+)
+from provd.domain.provisioning.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
+from provd.domain.updates.rollout import MemberOptions, Renewal, Turn
+from provd.operations.runner import Operations
+from provd.provisioning.preflight.checks.ceph import runs_ceph
+from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
+from provd.provisioning.preflight.checks.network import kept_address
+from provd.provisioning.preflight.checks.qdevice import has_qdevice
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.credentials.passwords import ClusterPasswords
+from provd.store.cluster import baselines
+from provd.store.host_changes import Fleet
+from provd.store.recovery import move
+
+
+@frozen(kw_only=True)
+class RebuildRequest:
+    cluster_password: Secret | None = None
+    force: str | None = None
+    """The host's name, typed to continue although a check blocks the rebuild."""
+    force_only: tuple[str, ...] = ()
+    """The names of the checks that `force` overrides. Empty: all, also those that no dry run has shown."""
+    give_up: tuple[int, ...] | None = None
+    """The IDs of the guests that `force` may give up: `given_up` of a dry run. Default: all that block."""
+    drain: bool | None = None
+    """Default: as configured."""
+    restart_guests: bool = False
+    """Allow provd to shut down guests that cannot migrate live, to move them and to start them again.
+    Containers always restart. provd never forces a guest to stop."""
+    back_up_guests: bool = False
+    """Allow provd to shut down the guests that do not migrate, to back up their volumes that are erased, and
+    to restore and start them afterwards."""
+    backup_storage: str = ""
+    """The storage for these backups. Default: provd chooses one."""
+    keep_entry: bool = False
+    """Keep the node's entry in the cluster; the host joins again under it."""
+    disks: tuple[Annotated[str, parse_disk], ...] = ()
+    """Install on these disks instead of the configured ones. To erase exactly what a dry run has shown, send
+    its `serials`."""
+    test_minutes: int = 0
+    """Test the memory for so long, and the disks, before anything is erased. 0: no test."""
+    trust_first_machine: bool = False
+    """In this rebuild, the first machine that answers with the host's MAC address joins the cluster without a
+    confirmation. A machine with another serial number than the known one is still refused."""
+    restore: Restore | None = None
+    """What a node gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
+    accept_untested: tuple[Untested, ...] = ()
+    """Your consent to the parts that a dry run lists in `untested`."""
+
+
+@frozen(kw_only=True, eq=False)
+class RebuildStarter:
+    access: ClusterAccess
+    admin: ClusterAdmin
+    fleet: Fleet
+    preflight: Preflight
+    passwords: ClusterPasswords
+    operations: Operations
+    installer_access: InstallerAccess
+
+    async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, Facts]:
+        """Run the checks without starting anything.
+
+        Raises `Invalid`, and `Conflict` if provd cannot test the hardware or the host is being moved.
+        """
+        if not 0 <= request.test_minutes <= LONGEST_TEST_MINUTES:
+            raise Invalid(f"must be between 0 and {LONGEST_TEST_MINUTES}", "test_minutes")
+        if request.test_minutes and (problem := self.installer_access.test_problem()):
+            raise Conflict(f"provd cannot test the hardware: {problem}")
+        if self.fleet.store.read(lambda db: move.of(db, host_id)) is not None:
+            name = self.fleet.host(host_id).hostname
+            raise Conflict(f"{name} is being moved, and keeps its old disk. See `provd host move {name}`")
+        facts = await self.preflight.collect(
+            host_id,
+            request.cluster_password,
+            drain=request.drain,
+            restart_guests=request.restart_guests,
+            sit_out=SitOut.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            keep_entry=request.keep_entry,
+            disks=request.disks,
+            restore=request.restore,
+        )
+        facts = evolve(facts, accept_untested=request.accept_untested)
+        return run_checks(facts), facts
+
+    async def start(
+        self, host_id: HostId, request: RebuildRequest, by: str, turn: Turn | None = None
+    ) -> Operation:
+        """`turn`: it is part of a rollout, whose checks may have promised an archive.
+
+        Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
+        """
+        host = self.fleet.host(host_id)
+        if request.force not in (None, host.hostname):
+            raise Invalid(f"force must be the name of the host, {host.hostname}", "force")
+        must_enter_password = self.access.joins(host) and self.passwords.must_be_entered
+        if request.cluster_password is None and must_enter_password:
+            raise Invalid(
+                "joining the cluster needs its root password: send it as cluster_password, or run "
+                "`provd cluster connect` once",
+                "cluster_password",
+            )
+        report, facts = await self.check(host_id, request)
+        if turn is not None:
+            await self._require_same_system(facts)
+        unseen = _is_unseen(request, report)
+        report.raise_if_blocked(
+            forced=request.force is not None and not unseen,
+            override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
+        )
+        if turn is not None:
+            _require_archive(facts, turn)
+        options = options_of(request, report, facts)
+        operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
+        if request.cluster_password is not None:
+            self.passwords.give(operation.id, request.cluster_password)
+        return operation
+
+    async def _require_same_system(self, facts: Facts) -> None:
+        """An old record of a rollout can list a node as waiting, although it has had its turn."""
+        baseline = self.fleet.store.read(lambda db: baselines.of_turn(db, facts.host.id))
+        go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
+        if facts.member is not None and await self.admin.is_reinstalled(facts.member, baseline):
+            raise Conflict(
+                f"{facts.name} was reinstalled since the rollout began. Accept its new SSH host key with "
+                f"`provd cluster forget {facts.name}`, and go on without it: {go_on}"
+            )
+        if facts.restoration.unused is not None:
+            raise Conflict(
+                f"{facts.name} has left the cluster, and a rebuild would not restore its saved settings. Run "
+                f"`provd host replace {facts.host.hostname}`, and then {go_on}"
+            )
+
+    async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
+        return await self.check(host_id, _member_request(options))
+
+    async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation:
+        [turn] = [one for one in options.turns if one.host_id == host_id]
+        return await self.start(host_id, _member_request(options), by, turn)
+
+
+def _require_archive(facts: Facts, turn: Turn) -> None:
+    """The archives of the members before it may have filled provd's disk."""
+    announced, now, is_gone = turn.unarchived, facts.restoration.unarchived, not facts.is_online
+    if announced is None or (turn.is_archived and is_gone):
+        return
+    if facts.restoration.present is None:
+        raise Conflict(
+            f"provd cannot read the files of {facts.name} for their archive. Bring it back into the cluster, "
+            "or rebuild it by itself to accept the loss"
+        )
+    if now is None or now - announced:
+        names = listed([one_line(f"/{path}") for path in sorted(now - announced)]) if now else "its files"
+        raise Conflict(
+            f"the archive of {facts.name} no longer has room for {names}. Make room on provd's disk, "
+            "or rebuild it by itself to accept the loss"
+        )
+
+
+def _member_request(options: MemberOptions) -> RebuildRequest:
+    return RebuildRequest(
+        drain=True,
+        restart_guests=options.restart_guests,
+        restore=options.restore,
+        accept_untested=options.accept_untested,
+    )
+
+
+def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> OperationOptions:
+    machine = facts.machine
+    return OperationOptions(
+        member=facts.member,
+        is_only_node=facts.is_only_node,
+        machine=machine if machine is not None and machine.has(facts.host.mac) else None,
+        drain=facts.drains,
+        guests=Guests.chosen(move=facts.drains, restart=facts.restart_guests),
+        keep_entry=request.keep_entry,
+        test_minutes=request.test_minutes,
+        trust_first_machine=request.trust_first_machine,
+        layout=facts.host.layout,
+        system_disks=facts.disk_selection,
+        kept_address=kept_address(facts),
+        first_network=facts.first_network,
+        restore=facts.restoration.restore,
+        accepted_boot_doubts=accepted_boot_doubts(facts),
+        overridden=report.blockers,
+        qdevice=has_qdevice(facts),
+        replication=facts.credentials.ssh_key and bool(jobs_of(facts)),
+        safeguards=_safeguards(facts, report),
+    )
+
+
+def check_selection(host_ids: Sequence[HostId]) -> None:
+    """Check a request to rebuild several hosts. Raises `Invalid`."""
+    if not host_ids or len(set(host_ids)) < len(host_ids):
+        raise Invalid("select at least one host, and each only once", "hosts")
+
+
+def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
+    ceph, backups = runs_ceph(facts), BackupPlan.of(facts.absence, facts)
+    return Safeguards(
+        ceph=ceph,
+        overridden=tuple(check.name for check in report.blockers),
+        unread=tuple(check.name for check in report.blockers if check.result is Result.UNKNOWN),
+        saved_settings=ceph or facts.restoration.needs_snapshot,
+        archive_room=facts.restoration.archive_room,
+        unarchived=facts.restoration.unarchived,
+        no_guests=True,
+        sit_out=backups.decided() if backups else None,
+        given_up=frozenset(guest.vmid for guest in report.given_up),
+    )
+
+
+def _is_unseen(request: RebuildRequest, report: PreflightReport) -> bool:
+    """Whether a check or a guest blocks that the dry run of the operator has not shown."""
+    has_check = bool(request.force_only) and any(
+        one.name not in request.force_only for one in report.blockers
+    )
+    has_guest = request.give_up is not None and any(
+        one.vmid not in request.give_up for one in report.given_up
+    )
+    return has_check or has_guest

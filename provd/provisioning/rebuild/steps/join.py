@@ -1,0 +1,239 @@
+"""Lets a new system into the cluster, one host at a time. The first host of a new cluster creates it."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from datetime import timedelta
+
+import trio
+
+from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.cluster.create.create import ClusterCreation
+from provd.cluster.drain.steps import END_MAINTENANCE
+from provd.cluster.guests.autostart import owe_start
+from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
+from provd.cluster.join.rules import membership_problem
+from provd.cluster.join.weighted_votes import RESTORE_VOTES, owe_votes
+from provd.cluster.last_node.steps import LastNode
+from provd.cluster.qdevice.steps import plan_connection
+from provd.cluster.replication.steps import keep_old_disks
+from provd.config.provisioning import NewMachines
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinFailed, ProvdError
+from provd.domain.hosts import HostId, IPAddress
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.proxmox.commands import join
+from provd.proxmox.ssh.host import HostSsh
+from provd.proxmox.ssh.temporary_key import KEY_LIVES
+from provd.store import activity, operations, steps, unfinished_steps
+from provd.store.baremetal import identities
+from provd.store.database import Db, now
+from provd.store.recovery import move, replace
+from provd.system.ssh import AuthRefused
+
+JOIN_TIME = timedelta(hours=4)
+"""The end of the temporary SSH key's lifetime, which is kept for the join. An operator has to confirm the
+machine before."""
+
+HOST_SECONDS = 10.0
+"""Time limit for undoing something on the host. To undo a join takes 3 s."""
+
+MARK_AS_READY = "Press “Mark as ready” on its page, and then “Repair” if it has unfinished steps."
+"""The next step for an added host that has failed after its join."""
+
+_MAY_HAVE_CLUSTER = (
+    "{host} may already have the cluster's configuration. To go on, switch it off and replace it again"
+)
+
+
+async def _confirm(context: Context) -> str:
+    """Anyone can have the host's MAC address, and the next steps let the machine into the cluster."""
+    fleet, host_id = context.fleet, context.host_id
+    identity = fleet.store.read(lambda db: identities.get(db, host_id))
+    if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
+        return "" if identity.established else "skipped: the configuration trusts new machines"
+    if identity.undecided is not None:
+        await context.report(
+            Event.HOST_MACHINE_NEW,
+            f"waiting for confirmation of this machine: {identity.undecided.described}. Confirm it on "
+            "the dashboard, or with `provd machine confirm`. A rebuild with `trust_first_machine` does "
+            "not wait here",
+        )
+    left = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
+    with trio.move_on_after(max(0.0, left.total_seconds())):
+        await fleet.found(host_id, lambda db: identities.get(db, host_id).established or None)
+        return "an operator has confirmed it"
+    raise DeadlinePassed(
+        f"Nobody confirmed the machine within {duration((KEY_LIVES - JOIN_TIME).total_seconds())}.",
+        advice=["Rebuild the host and confirm the machine, or enter its serial number at registration."],
+    )
+
+
+def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
+    services = context.services
+    if not services.access.joins(context.host):
+        raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
+    if (revival := context.revival) is not None:
+        return LastNode(revival)
+    return services.create if services.access.creates(context.host) else services.join
+
+
+async def _wait_for_turn(context: Context) -> None:
+    joiner = _joiner(context)
+    await joiner.acquire_lock(context := await context.with_password())
+    was_replaced = context.fleet.store.read(lambda db: replace.of_host(db, context.host_id))
+    if isinstance(joiner, ClusterJoin) and (
+        was_replaced or context.fleet.store.read(unfinished_steps.guests_set_aside)
+    ):
+        await keep_old_disks(context)
+
+
+async def _join(context: Context) -> None:
+    context = await context.with_password()
+    joiner = _joiner(context)
+    await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
+    if isinstance(joiner, ClusterJoin):
+        await owe_votes(context)
+    with join_deadline(context):
+        await joiner.run(context, context.ssh, await _links(context))
+    await owe_start(context)
+    for leftover in (move.WAITS, replace.LOCKED_OUT):
+        if context.owes(leftover):
+            await context.resolve(leftover)
+
+
+async def _finish(context: Context) -> None:
+    """The host deletes what could undo its join, so the join must be recorded before."""
+    services = context.services
+    if not context.has_done(JOIN.name):  # It has joined in an earlier attempt.
+        await _verify_again(await context.with_password())
+    if context.is_first_node:
+        return
+    with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
+        await context.run(join.finish_command(context.node))
+        await plan_connection(context)
+    with suppress(ClusterFailed):  # A removed node with this name may have been in maintenance.
+        if await services.admin.is_in_maintenance(context.node, context.password):
+            await context.include(END_MAINTENANCE.name)
+
+
+async def _links(context: Context) -> Sequence[IPAddress]:
+    """The addresses that the operator has chosen for corosync, else those that the member had."""
+    chosen = await context.services.profiles.links(context, context.ssh)
+    with suppress(Incomplete):  # An earlier step has reported that the snapshot cannot be read.
+        if not chosen and (plan := await context.restore_plan()) is not None:
+            return plan.links(context.membership.links)
+    return chosen
+
+
+async def _verify_again(context: Context) -> None:
+    services, name = context.services, context.operation.hostname
+    avoid = "" if context.is_first_node else name
+    cluster = await services.admin.cluster(context.password, avoid=avoid)
+    if problem := membership_problem(cluster, name, context.ssh.address):
+        raise JoinFailed(f"{name} had joined, but now {problem}", advice=["If it was removed, rebuild it."])
+
+
+@contextmanager
+def join_deadline(context: Context) -> Iterator[None]:
+    """A timeout names what provd saw last."""
+    try:
+        with context.services.deadlines.deadline(context.host_id, State.JOINING):
+            yield
+    except DeadlinePassed as exc:
+        last = context.fleet.store.read(lambda db: activity.seen_last(db, context.operation.id))
+        seen = [f"seen last: {line.message}" for line in last]
+        raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
+
+
+def has_joined(db: Db, host_id: HostId) -> bool:
+    """Whether the host's latest system has joined the cluster, even if its operation has then failed."""
+    return JOIN.name in steps.done_since(db, host_id, *BEGIN_A_SYSTEM)
+
+
+def cannot_be_added_again(db: Db, host_id: HostId) -> bool:
+    """Whether the host's last operation is an addition that has already joined it to the cluster."""
+    return operations.last_kind(db, host_id) is Kind.ADD and has_joined(db, host_id)
+
+
+def _has_begun(context: Context) -> bool:
+    """As far as the record knows. The copy that precedes the join lacks it, also after it has succeeded."""
+    return context.is_first_node or was_added(context)
+
+
+async def _undo(context: Context) -> str:
+    hostname, left = context.operation.hostname, []
+    if context.has_done(JOIN.name):
+        return f"{hostname} has joined, and stays in the cluster"
+    if _has_begun(context) and (problem := await run_once(context, join.undo_command())):
+        left.append(
+            f"the join could not be undone on {hostname}, which may still have the cluster's key in "
+            f"/etc/corosync/authkey: {problem}"
+        )
+    if context.revival is not None:
+        left.append(_MAY_HAVE_CLUSTER.format(host=hostname))
+    elif not context.is_first_node:
+        # Only the host can show that an old record of a half-done join is still true.
+        may_have_joined = bool(left) and context.was_paused
+        left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
+        # A recovery copy from before the join does not list the votes yet.
+        await (owe_votes(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
+    return ". ".join(filter(None, left))
+
+
+def _if_skipped(context: Context) -> str:
+    if context.has_done(JOIN.name) or context.is_first_node:
+        return ""
+    return (
+        f"The cluster may list {context.node}. If it has not joined, switch it off, and run "
+        f"`pvecm delnode {context.node}` on another node."
+    )
+
+
+async def run_once(context: Context, command: str, ssh: HostSsh | None = None) -> str:
+    """Run a command of a clean-up on the new system. Returns why it failed."""
+    try:
+        with trio.fail_after(HOST_SECONDS):
+            async with (ssh or context.ssh).open() as session:
+                done = await session.run(command)
+    except (ProvdError, trio.TooSlowError) as exc:
+        return str(exc) or "it does not answer"
+    return (one_line(done.stderr) or f"exit status {done.exit_status}") if done.exit_status else ""
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    host = context.operation.hostname
+    if context.has_done(JOIN.name):
+        yield f"{host} stays in the cluster."
+    elif context.revival is not None:
+        yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
+    elif context.operation.paused and not _has_begun(context):
+        yield f"If {host} has joined meanwhile, it stays in the cluster."
+    elif context.membership.keep_entry:
+        yield f"The cluster keeps the entry of {context.node} as an offline node."
+    elif context.was_paused:
+        yield f"provd removes {host} from the cluster only if it can undo the join on {host} itself."
+    else:
+        yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
+
+
+CONFIRM = Step(name="confirm", title="Verify the machine's identity", do=_confirm, when=lambda it: it.joins)
+WAIT_TO_JOIN = Step(
+    name="wait_to_join", title="Wait until the cluster is ready", do=_wait_for_turn, when=CONFIRM.when
+)
+JOIN = Step(
+    name="join",
+    title="Join the cluster",
+    do=_join,
+    is_irreversible=True,
+    when=CONFIRM.when,
+    undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2, if_skipped=_if_skipped),
+    on_cancel=_on_cancel,
+)
+FINISH_JOIN = Step(
+    name="finish_join", title="Clean up after the join", do=_finish, keeps_login=True, when=CONFIRM.when
+)

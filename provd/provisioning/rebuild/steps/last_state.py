@@ -1,0 +1,87 @@
+"""Saves a node with /etc/pve once its guests are off, and makes sure that they stay off."""
+
+import trio
+from attrs import evolve
+
+from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.last_node.facts import open_cluster_files
+from provd.domain.activity import Event
+from provd.domain.cluster.config_backup import SAVING
+from provd.domain.errors import CannotInstall, ProfileFailed, SshFailed
+from provd.domain.text.wording import listed
+from provd.host_os.config_backup.collect import READ_SECONDS
+from provd.host_os.config_backup.daily import read_member
+from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
+from provd.host_os.config_backup.etc_pve.save import cluster_changes, with_cluster_files
+from provd.operations.context import Context
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+
+OFF_SECONDS = 600.0
+"""How long a system without running guests may take to shut down."""
+
+
+async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
+    """Check the backups, store a regular snapshot, and read it back. Returns its ID and its /etc/pve.
+
+    Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
+    """
+    await look_again(context)
+    old_system, pinned = context.services.old_system, context.snapshot
+    try:
+        with trio.fail_after(READ_SECONDS):
+            system, cluster, facts = await read_member(old_system, context.host)
+    except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+        raise _not_saved(context, str(exc) or "it did not answer in time") from exc
+    is_whole = pinned is None or pinned.operation_id == context.operation.id
+
+    def write(change: Change) -> int:
+        db = change.db
+        new = config_backup.add(
+            db, context.host_id, None, evolve(facts, half_restored=not is_whole), change.at
+        )
+        config_backup.set_tree(db, new, tree)
+        config_backup.set_changes(db, new, ["the last state of its old system"])
+        if pinned is not None and is_whole:  # A replacement after a failure needs the list of the disks.
+            config_backup.set_tree(db, pinned.id, tree)
+        return new
+
+    async with old_system.snapshots.saving(with_cluster_files(system, cluster)) as tree:
+        saved_id = await context.fleet.change(write)
+    stored = context.fleet.store.read(lambda db: config_backup.find(db, saved_id))
+    saved = await open_cluster_files(old_system, stored) if stored is not None else None
+    if saved is None or any(cluster_changes(saved.files, cluster)):
+        raise _not_saved(context, "provd cannot read its copy of /etc/pve back")
+    guests = await context.services.admin.guests(context.password, avoid=context.witness)
+    own = {one.vmid for one in guests if one.node == context.node}
+    if context.node not in saved.nodes or own - {one.vmid for one in saved.guests}:
+        raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
+    await context.fleet.duties.report(SAVING, context.host.hostname)
+    message = f"saved and verified its last settings, with {len(saved.files)} files of /etc/pve"
+    await context.report(Event.SETTINGS_SAVED, message)
+    return saved_id, saved
+
+
+def _not_saved(context: Context, why: str) -> ProfileFailed:
+    return ProfileFailed(
+        f"{context.node} keeps running, because its last settings were not saved: {why}.",
+        advice=["Run `provd cluster check` and `provd doctor`, and try again."],
+    )
+
+
+async def require_guests_off(context: Context) -> None:
+    """provd can have stopped since the gate. Raises `CannotInstall` and `ClusterFailed`."""
+    await look_again(context, opens_backups=False)
+    wanted = context.safeguards
+    changed = [
+        one.label
+        for one in await context.services.admin.guests(context.password, avoid=context.witness)
+        if one.node == context.node and one.vmid not in wanted.given_up
+        if one.status == "running" or (wanted.stayed is not None and one.vmid not in wanted.stayed)
+    ]
+    if changed:
+        raise CannotInstall(
+            f"{context.node} keeps running, because these guests have started or arrived since the last "
+            f"check: {listed(changed)}.",
+            advice=[f"Start the {context.operation.noun} again."],
+        )

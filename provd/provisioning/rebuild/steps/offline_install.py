@@ -1,0 +1,57 @@
+"""Lets a system that the owner has installed do without the internet, wherever its router is.
+
+Its downloads move behind its guests, and are then tried anyway: a local mirror needs no name server, and
+many nodes need no package. `operations/late_downloads.py` finishes those that have failed.
+"""
+
+from functools import partial
+
+from provd.cluster.infrastructure_guests import uplink
+from provd.domain.activity import Event
+from provd.host_os.ceph import steps
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.provisioning.rebuild.steps import restore, set_up, start_servers
+
+DOWNLOADS = frozenset({*start_servers.DOWNLOAD, set_up.PROFILE.name, set_up.FINISH_PROFILE.name})
+NEED_PACKAGES = DOWNLOADS | {
+    one.name for one in (set_up.DATA_DISKS, restore.SERVICES, restore.COMPARE, steps.WAIT_FOR_CEPH)
+}
+
+
+async def _look(context: Context) -> str:
+    if await start_servers.put_guests_first(context):
+        return "it does not, so its packages come last"
+    return "its name server knows the package repositories"
+
+
+async def _catch_up(context: Context) -> None:
+    if not await uplink.reaches_repository(context.run):
+        await context.owe(AWAIT.name, "Its downloads began without the internet.")
+        await context.include(AWAIT.name)
+    await context.fleet.change(partial(start_servers.plan_the_rest, context, CATCH_UP.name))
+
+
+async def _await(context: Context) -> str:
+    """The router can have come back since the downloads have failed."""
+    was_offline = context.has_done(CATCH_UP.name) and context.owes(AWAIT.name)
+    if not any(map(context.owes, DOWNLOADS)) or (
+        not was_offline and await uplink.reaches_repository(context.run)
+    ):
+        return "nothing waits for it"
+    message = (
+        f"{context.node} has reached no package repository. provd installs the missing packages by itself "
+        "as soon as one answers"
+    )
+    raise context.incomplete(Event.OPERATION_WAITS, message)
+
+
+LOOK = Step(name="look_for_internet", title="Check whether it reaches the internet", do=_look)
+CATCH_UP = Step(
+    name=uplink.CATCH_UP,
+    title="Plan the postponed downloads",
+    do=_catch_up,
+    when=lambda it: uplink.CATCH_UP in it.owed,
+    restores=True,
+)
+AWAIT = Step(name=uplink.AWAIT_INTERNET, title="Finish what needs the internet", do=_await)

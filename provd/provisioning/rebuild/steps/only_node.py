@@ -1,0 +1,104 @@
+"""Lets the only node go for its rebuild. It has no cluster to leave, and `last_node.py` brings it back."""
+
+from collections.abc import Iterator
+
+import trio
+from attrs import evolve
+
+from provd.baremetal.boot_steps import offer_installer
+from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
+from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER
+from provd.domain.activity import Event
+from provd.domain.errors import CannotInstall, DeadlinePassed
+from provd.domain.lifecycle import ANSWERED, State
+from provd.domain.operations import Stage
+from provd.domain.recovery.last_node import Revival
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
+from provd.proxmox.commands.leave import restart_command
+from provd.store.cluster import departures
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+from provd.system.polling import Pauses
+
+
+async def _release(context: Context) -> None:
+    services, host, revival = context.services, context.host, None
+
+    async def save() -> None:
+        nonlocal revival
+        await services.last_check.run(context)
+        saved_id, saved = await save_last_state(context)
+        if len(saved.nodes) > 1:
+            raise CannotInstall(f"{context.node} is no longer the only node.", advice=["Rebuild it again."])
+        revival = Revival(cluster=saved.name, snapshot_id=saved_id, others={})
+
+    def begin(change: Change) -> None:
+        _record(context, change.db, Stage.LEFT, revival)
+        offer_installer(services, change, host, context.operation)
+
+    if context.must_leave:
+        await services.gate.wait(context, begin, also=save)
+
+
+def _record(context: Context, db: Db, stage: Stage, revival: Revival | None) -> None:
+    departures.set_stage(db, context.operation.id, stage)
+    pinned = config_backup.pinned(db, context.host_id)
+    assert pinned is not None, "a rebuild pins one when it starts"
+    config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=revival))
+
+
+async def _restart(context: Context) -> None:
+    """It ends when the old system is down, because the next steps take its answer for a failed boot."""
+
+    async def still_runs() -> bool:
+        return context.host.state is State.PXE_READY and await old_system_runs(context)
+
+    if not await still_runs():
+        return
+    await require_guests_off(context)
+    await context.ask(restart_command(context.host.mac))
+    await context.report(Event.HOST_RESTARTED, f"{context.node} was restarted, to boot from the network")
+    with trio.move_on_after(OFF_SECONDS):
+        pauses = Pauses(WATCH_SECONDS)
+        while await still_runs():
+            await pauses.wait()
+        return
+    raise DeadlinePassed(f"{context.node} did not restart within {duration(OFF_SECONDS)}.")
+
+
+async def _undo(context: Context) -> None:
+    """An old system that runs is still the whole cluster, so the earlier steps can be undone on it."""
+    if context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
+        await context.fleet.change(lambda change: _record(context, change.db, Stage.ASKED, None))
+
+
+def way_on(context: Context) -> Iterator[str]:
+    """After a failure or a cancellation."""
+    name = context.operation.hostname
+    if context.host.state in ANSWERED and not context.has_done("join"):
+        yield (
+            "provd still has the cluster's configuration, and knows the backups. To install it anew, switch "
+            f"it off and run `provd host replace {name} --all-nodes-are-off`."
+        )
+    elif context.host.state in (State.PXE_READY, State.PXE_BOOTED):
+        yield (
+            "Its old system is intact. When that runs, press “Mark as ready” on its page, and repair the "
+            f"host if steps are unfinished. `provd host move {name}` works without network boot."
+        )
+
+
+RELEASE = Step(
+    name=SAVE_CLUSTER,
+    title="Save and verify the cluster's configuration",
+    do=_release,
+    when=lambda it: it.options.is_only_node,
+    undo=Undo(_undo, 30, is_harmless=True),
+    on_cancel=way_on,
+)
+RESTART = Step(
+    name="restart_only_node", title="Restart", do=_restart, is_irreversible=True, when=RELEASE.when
+)

@@ -1,0 +1,155 @@
+"""Gives a new system the files of the host's snapshot, and verifies the result."""
+
+import json
+from collections.abc import Awaitable, Callable
+
+import trio
+from attrs import evolve
+
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.errors import Incomplete, ProfileFailed
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.config_backup.collect import READ_SECONDS, Detail, read_settings
+from provd.host_os.profile import steps as profile_steps
+from provd.host_os.profile.apply import take_steps
+from provd.host_os.restore import actions
+from provd.host_os.restore.compare import SETTLING, Differences, differences
+from provd.host_os.restore.plan import Plan
+from provd.host_os.restore.preview import forecast, shown
+from provd.host_os.scripts import Run
+from provd.operations.context import Context
+from provd.operations.step import Situation, Step
+from provd.provisioning.rebuild.steps.set_up import ANSWER_SECONDS, cluster_needs_network
+from provd.store.cluster import safeguards
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+
+SETTLE_SECONDS = (2, 8, 20)
+"""The pauses between comparisons, while links, storages or units may still be starting."""
+
+NOTHING = "no files were saved"
+
+
+def _has_snapshot(it: Situation) -> bool:
+    """Only the identity of a host that joins is verified, and the files have secrets."""
+    return it.joins and (it.is_member or it.pinned)
+
+
+def part_title(name: str) -> str:
+    """Under this title, the step with that name saves its result among those of the profile."""
+    return f"old {name.removeprefix('restore_')}"
+
+
+def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str) -> Step:
+    async def do(context: Context) -> str:
+        plan = await context.restore_plan()
+        if plan is None or not plan.old.source:
+            return NOTHING
+
+        take = action
+        if action is actions.restore_network and not context.has_temporary_key:
+            take = actions.check_network if await cluster_needs_network(context) else action
+        step = profile_steps.Step(
+            title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
+        )
+        return await take_steps(context, context.run, [step])
+
+    def when(it: Situation) -> bool:
+        # A clean system still gets the card names that its profile uses.
+        is_wanted = it.options.restore is not Restore.CLEAN or action is actions.restore_network
+        return _has_snapshot(it) and is_wanted
+
+    return Step(
+        name=f"restore_{part}",
+        title=f"Restore its {part}",
+        do=do,
+        when=when,
+        keeps_login=action not in (actions.restore_network, actions.restore_services),
+        restores=True,
+    )
+
+
+async def _apply_sdn(context: Context) -> str:
+    with trio.move_on_after(ANSWER_SECONDS):  # The step below reports a host that does not answer.
+        if not await actions.has_sdn(context.run):
+            return "the cluster has none"
+    advice = "Apply it in Proxmox VE: Datacenter → SDN"
+    step = profile_steps.Step(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
+    return await take_steps(context, context.run, [step])
+
+
+async def _compare(context: Context) -> str:
+    snapshot, plan = context.snapshot, await context.restore_plan()
+    if snapshot is None or plan is None:
+        return NOTHING
+    if not plan.old.source:
+        return "an earlier release of provd saved the files, so only the mounts were restored"
+    for pause in (0, *SETTLE_SECONDS):
+        await trio.sleep(pause)
+        found, release = await _differences(context, plan)
+        if not found.keys() & SETTLING:
+            break
+    result, level = "the new system has all that was to come back", Level.INFO
+    if found:
+        listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in found.items())
+        result, level = f"the new system differs from the old one in {listed}", Level.WARNING
+
+    announced = await _announced(context, snapshot, plan, release)
+
+    def write(change: Change) -> None:
+        config_backup.set_missing(change.db, snapshot.id, json.dumps(found))
+        for line in announced:
+            change.note(context.activity(Event.SETTINGS_MISSING, line))
+        change.note(context.activity(Event.SETTINGS_MISSING, result, level))
+
+    await context.fleet.change(write)
+    if found:
+        raise Incomplete(result)
+    return result
+
+
+async def _announced(context: Context, snapshot: Snapshot, plan: Plan, release: str) -> list[str]:
+    """What was not to come back. The archive is that of the operation that took the snapshot."""
+    taken_by, read = snapshot.operation_id, context.fleet.store.read
+    room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
+    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
+    titles = {
+        f"not restored, but in the archive (`provd host files {context.host.hostname}`)": lists.archived,
+        "not restored": lists.saved,
+        "lost, as announced": lists.lost,
+    }
+    return [
+        f"{title}: {listed}"
+        for title, items in titles.items()
+        if (listed := "; ".join(str(item) for item in items if not item.is_usual))
+    ]
+
+
+async def _differences(context: Context, plan: Plan) -> tuple[Differences, str]:
+    """Also returns the release of the new system."""
+    try:
+        with trio.fail_after(READ_SECONDS):
+            new = await read_settings(context.run, Detail.RESTORED)
+    except (ProfileFailed, trio.TooSlowError) as exc:
+        result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
+        raise context.incomplete(Event.SETTINGS_MISSING, result) from exc
+    return await trio.to_thread.run_sync(differences, plan, new), new.release
+
+
+_IN_ARCHIVE = "The page of the rebuild has an archive with the old files"
+
+# Packages come first: the network may need them, and they must not overwrite restored files.
+PACKAGES = _step("packages", actions.restore_packages, 1800, "Check `apt update` on the host")
+FILES = _step("files", actions.restore_files, 900, _IN_ARCHIVE)
+NETWORK = _step("network", actions.restore_network, 600, _IN_ARCHIVE)
+SERVICES = _step("services", actions.restore_services, 600, _IN_ARCHIVE)
+SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda it: it.joins)
+COMPARE = Step(
+    name="compare",
+    title="Compare with the old system",
+    do=_compare,
+    when=_has_snapshot,
+    keeps_login=True,
+    restores=True,
+)

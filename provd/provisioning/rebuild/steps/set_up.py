@@ -1,0 +1,166 @@
+"""Sets up a system as its profile and its snapshot describe. Each step changes only what differs."""
+
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.baremetal.installer import first_boot
+from provd.cluster.infrastructure_guests import uplink
+from provd.domain.activity import Event, Level
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
+from provd.domain.lifecycle import State
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.network import check_network
+from provd.host_os.next_boot.checks import check_next_boot
+from provd.host_os.next_boot.facts import read_next_boot
+from provd.host_os.profile import steps as profile_steps
+from provd.host_os.profile.apply import take_steps
+from provd.host_os.restore.kernel.next_boot import keep_cards, keep_names
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.proxmox.read.guests import output_of
+from provd.proxmox.ssh.shell import shell
+from provd.store import images
+
+ANSWER_SECONDS = 60.0
+BOOT_CHECK_SECONDS = 1800.0
+"""It may have to build the initrd of each kernel."""
+
+RESTART_WANTED = """\
+[ ! -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ] || echo yes
+"""
+
+
+async def _log_in(context: Context) -> None:
+    """The time limits of the following steps begin when the host answers."""
+    if context.has_temporary_key:
+        with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+            await context.run("true")
+        if not context.host.is_test:  # A test has more to verify.
+            await context.fleet.store.write(lambda db: images.set_proven(db, context.operation.id))
+    else:
+        await context.services.admin.cluster(None)  # This finds the member's address.
+        await _ask_member(context, "true")
+
+
+async def _ask_member(context: Context, command: str) -> str:
+    with trio.move_on_after(ANSWER_SECONDS):
+        return await output_of(context.run, command)
+    raise DeadlinePassed(
+        f"provd cannot log in to {context.node} over SSH.",
+        advice=["Check that it is running: `provd cluster check`."],
+    )
+
+
+async def cluster_needs_network(context: Context) -> bool:
+    """HA resets nodes without quorum after a minute, but a wrong network is only undone after 90 s."""
+    admin = context.services.admin
+    # A single member keeps its quorum, and there is no other one to ask.
+    return len((await admin.cluster(None)).nodes) > 1 and (
+        not await context.services.gate.has_vote_to_spare(context)
+        or bool(await admin.services_on(context.node, None))
+    )
+
+
+async def _network(context: Context) -> str:
+    interfaces = context.services.profiles.of(context.host).network
+    if interfaces is None:
+        return "its profile has none"
+    step = profile_steps.network_step(interfaces)
+    if not context.has_temporary_key and await cluster_needs_network(context):
+        step = evolve(step, take=partial(check_network, interfaces=interfaces))
+    return await take_steps(context, context.run, [step])
+
+
+async def _data_disks(context: Context) -> str:
+    plan = await context.restore_plan()
+    step = profile_steps.data_disks_step(plan, uplink.awaited_mounts(context))
+    return await take_steps(context, context.run, [step])
+
+
+def _needs_free_repository(context: Context) -> bool:
+    """A running or restored system keeps its repositories, because the owner may have subscribed since."""
+    services, host, snapshot = context.services, context.host, context.snapshot
+    restores = snapshot is not None and snapshot.has_archive and snapshot.facts.restore is not Restore.CLEAN
+    is_new_member = context.has_temporary_key and services.access.joins(host) and not restores
+    return is_new_member and services.old_system.needs_free_repository(host)
+
+
+async def _profile(state: State, context: Context) -> str:
+    profile = context.services.profiles.of(context.host)
+    steps = list(profile_steps.steps_of(profile))
+    if any(step.downloads and step.state is state for step in steps) and await uplink.downloads_wait(context):
+        steps = [step for step in steps if not step.downloads]  # This step runs again later.
+    if state is State.FIRST_BOOT and _needs_free_repository(context):
+        steps.insert(0, profile_steps.free_repository_step())
+    if profile.script:
+        steps.append(profile_steps.script_step(context.services.profiles.scripts / profile.script))
+    return await take_steps(context, context.run, [step for step in steps if step.state is state])
+
+
+async def _free_repository(context: Context) -> str:
+    """A failure ends the operation, because no repair would repeat this step."""
+    step = profile_steps.free_repository_step()
+    try:
+        return await take_steps(context, context.run, [step])
+    except Incomplete as exc:
+        raise ProfileFailed(f"{str(exc).rstrip('.')}. {step.advice}") from exc
+
+
+async def _secure_cards(context: Context) -> None:
+    if taken_back := await keep_cards(context.run):
+        await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
+    await keep_names(context.run)
+
+
+async def _restart(context: Context) -> None:
+    with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+        await _secure_cards(context)
+        await first_boot.restart_if_needed(context, context.ssh)
+
+
+async def _boot_obstacles(context: Context) -> str:
+    """It first secures the network cards, because a power cut restarts the member without any check."""
+    try:
+        with trio.fail_after(BOOT_CHECK_SECONDS):
+            await _secure_cards(context)
+            checks = check_next_boot(context.node, await read_next_boot(context.run))
+    except (ClusterFailed, ProfileFailed, trio.TooSlowError) as exc:
+        return f"provd could not prepare its next boot: {str(exc) or 'it took too long'}."
+    return " ".join(f"{one.message} {one.advice}".strip() for one in checks if one.blocks)
+
+
+async def _check_restart(context: Context) -> str:
+    if not await _ask_member(context, shell(RESTART_WANTED)):
+        return "none is needed"
+    node = context.node
+    await context.owe(CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart.")
+    if obstacles := await _boot_obstacles(context):
+        message = f"do not restart {node} yet. {obstacles} Then repair the host"
+        raise context.incomplete(Event.PROFILE_FAILED, message)
+    message = f"restart {node} to apply the changes to its kernel: `provd host restart {node}`"
+    await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
+    return message
+
+
+LOG_IN = Step(name="log_in", title="Log in over SSH", do=_log_in)
+# These are always planned, because the operator can change the profile while the machine is installed.
+NETWORK = Step(name="network", title="Set up the network", do=_network)
+DATA_DISKS = Step(
+    name="data_disks", title="Import its data disks", do=_data_disks, keeps_login=True, restores=True
+)
+PROFILE = Step(name="profile", title="Apply the profile", do=partial(_profile, State.FIRST_BOOT))
+FINISH_PROFILE = Step(
+    name="finish_profile",
+    title="Finish the profile",
+    do=partial(_profile, State.JOINING),
+)
+FREE_REPOSITORY = Step(
+    name="free_repository",
+    title="Change only its repository",
+    do=_free_repository,
+    when=lambda it: it.options.only_repository,
+)
+RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_restart)
+CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)

@@ -1,0 +1,126 @@
+"""Starts the removal of a host: from the cluster, its HA rules, the inventory, and provd.
+
+Its disks are left alone, unless an operator also wants them erased. With provd's own SSH key to the cluster,
+the host is powered off at the end. Without it, the operator powers it off, and it is removed when the cluster
+sees it offline.
+"""
+
+from contextlib import suppress
+
+import trio
+from attrs import evolve
+
+from provd.cluster.ok_to_stop import conditions, protected_volumes
+from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.domain.cluster.cluster import Node, Survey
+from provd.domain.cluster.recognition import Lookup
+from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
+from provd.domain.text.secrets import Secret
+from provd.operations.runner import Operations
+from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.wipe.disks import known_disks
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.credentials.passwords import ClusterPasswords
+from provd.proxmox.read.survey import read_cluster
+from provd.store.host_changes import Fleet
+
+LOOK_SECONDS = 5.0
+
+
+class DecommissionStarter:
+    """Asks the gate whether the cluster can do without the host before the operation starts."""
+
+    def __init__(
+        self,
+        fleet: Fleet,
+        connection: ClusterConnection,
+        passwords: ClusterPasswords,
+        operations: Operations,
+        preflight: Preflight,
+        *,
+        drain: bool,
+    ) -> None:
+        self._fleet = fleet
+        self._connection = connection
+        self._passwords = passwords
+        self._operations = operations
+        self._preflight = preflight
+        self._drain = drain
+
+    async def is_member(self, host: Host) -> bool:
+        """Whether the cluster lists the host; if it does not answer in time, whether it did last time."""
+        if self._connection.section.existing_node is None:
+            return False
+        with trio.move_on_after(LOOK_SECONDS), suppress(ClusterFailed):
+            return await self.find_member(host) is not None
+        return any(one.name.lower() == host.hostname.lower() for one in self._connection.remembered())
+
+    async def start(self, host_id: HostId, password: Secret | None, by: str, *, wipe: bool) -> Operation:
+        """`wipe`: erase all disks before the host is removed. Raises like `check`, and if it is busy."""
+        options, _ = await self.check(self._fleet.host(host_id), password, wipe=wipe)
+        operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
+        if password is not None:
+            self._passwords.give(operation.id, password)
+        return operation
+
+    async def check(
+        self, host: Host, password: Secret | None, *, wipe: bool
+    ) -> tuple[OperationOptions, Survey | None]:
+        """Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host cannot leave."""
+        self._connection.ssh_logins.forget()
+        facts = await self._preflight.collect_member(host.id, password)
+        survey, member = facts.survey, facts.member
+        if isinstance(survey, str):
+            raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
+        _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
+        disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
+        options = OperationOptions(member=member, drain=self._drain, disks=disks)
+        if survey is None or member is None:
+            if wipe and (
+                kept := protected_volumes.erased(
+                    protected_volumes.copies_on(host.hostname, survey, facts.away)
+                )
+            ):
+                raise Conflict(conditions.explained(kept))
+            return options, survey
+        # The guests of an offline member stay on its disks, unless those are erased.
+        keeps_guests = wipe or member.online
+        if keeps_guests and survey.asked.partition(" ")[0] == member.name and facts.rest and facts.rest.nodes:
+            raise Conflict(
+                f"only {member.name} itself responds, and a node cannot remove itself from its cluster"
+            )
+        absence = Absence(
+            purpose=Purpose.REMOVAL,
+            guests=Guests.MOVE if keeps_guests and facts.guests else Guests.STAY,
+            erases=wipe,
+            given_up=frozenset() if keeps_guests else None,
+        )
+        checks = conditions.check(absence, await self._preflight.absences.add_to(facts, absence))
+        if blockers := [one for one in checks if one.blocks]:
+            raise Conflict(" ".join(map(conditions.explained, blockers)))
+        drain = self._drain or absence.guests is Guests.MOVE
+        wanted = Safeguards(no_guests=keeps_guests)
+        return evolve(options, drain=drain, guests=absence.guests, safeguards=wanted), survey
+
+    async def find_member(self, host: Host, password: Secret | None = None) -> Node | None:
+        """The host's entry in the cluster, if there is one. Raises `ClusterFailed`."""
+        if self._connection.section.existing_node is None:
+            return None
+        asked = await self._connection.member(password, avoid={host.hostname})
+        cluster = await read_cluster(asked)
+        return cluster.node(host.hostname) if cluster is not None else None
+
+
+def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
+    """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
+    other = other_member(host.hostname, lookup)
+    if other is not None and (other.blocks if wipe else other.final):
+        raise Conflict(f"{other.message} {other.advice}")
+    if wipe and lookup.namesake.links and not lookup.namesake.has(host.mac):
+        raise Conflict(
+            f"the node {host.hostname} has no network card {host.mac}, so provd would erase another "
+            "machine. Remove it without erasing its disks, or register it with its own MAC address"
+        )

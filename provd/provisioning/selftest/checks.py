@@ -1,0 +1,330 @@
+"""Decides what a test installation would do and where, and whether it can start. It changes nothing."""
+
+import secrets
+from collections.abc import Sequence
+from contextlib import suppress
+from functools import partial
+
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.images.installer_mode import installer_of
+from provd.baremetal.installer import memory
+from provd.baremetal.installer.plan import plan_or_reason
+from provd.cluster.ok_to_stop.unavailable import Away, without
+from provd.config.first_start import unconfirmed_network
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.baremetal.processors import Processor
+from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.cluster.cluster import Node
+from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.hosts import Host, HostOptions, Membership
+from provd.domain.operations import Kind
+from provd.domain.provisioning.disk_options import DEFAULT_BTRFS, DEFAULT_ZFS, BtrfsOptions, ZfsOptions
+from provd.domain.provisioning.install_plan import InstallPlan
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.selftest import (
+    DATA_BYTES,
+    DISK_GIB,
+    LONGEST_KEEP_MINUTES,
+    NAME,
+    Model,
+    Selftest,
+    SelftestOrder,
+    Vm,
+    disks_for,
+)
+from provd.domain.text.wording import listed, size
+from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, fate_of
+from provd.provisioning.selftest.node import Firmware, Offer, offer_command, parse_offer
+from provd.provisioning.selftest.placement import Candidate, Needs, best_placement
+from provd.proxmox.admin import NO_KEY
+from provd.proxmox.read.capacity import read_capacities
+from provd.store import hosts, images, operations
+from provd.store.baremetal import hardware, selftests
+from provd.store.database import Db
+from provd.store.images import Image
+
+OTHER_IMAGE = "Name another one with `--image`, or change the default: `provd image default NAME`."
+
+
+@frozen(kw_only=True)
+class SelftestRequest:
+    like: str | None = None
+    """The name of the host whose firmware mode and disk layout are tested. Default: the first node."""
+    image: str | None = None
+    """Default: the one that a rebuild of that host installs."""
+    node: str | None = None
+    """Where the virtual machine runs. Default: the suitable node with the most free memory."""
+    storage: str | None = None
+    """Default: the local one with the most room."""
+    bridge: str | None = None
+    """Default: the one in provd's network."""
+    vlan: int | None = None
+    """Only with `bridge`."""
+    keep_minutes: int = 0
+    """After a failure, keep the machine so long, for a look at its console."""
+
+
+@frozen(kw_only=True)
+class CheckedSelftest:
+    checks: Sequence[Check]
+    order: SelftestOrder | None = None
+    """None: a check blocks."""
+
+    @property
+    def summary(self) -> str:
+        if self.order is None:
+            return ""
+        test = self.order.test
+        model, place = test.model, test.place
+        return (
+            f"provd creates a virtual machine on {place.node}: {size(test.memory_mib << 20)} of memory, "
+            f"disks on {place.storage}, network on {place.network}. It installs {test.image} there as on "
+            f"{model.name}: {model.firmware}, {model.layout}. Then it destroys the machine."
+        )
+
+
+@frozen(eq=False)
+class SelftestChecks:
+    config: Config
+    server_types: ServerTypes
+    machines: SelftestMachines
+    installer_access: InstallerAccess
+
+    async def check(self, request: SelftestRequest) -> CheckedSelftest:
+        """Raises `Invalid` and `NotFound` for a wrong request."""
+        _validate(request, self.config)
+        read = self.machines.fleet.store.read
+        if isinstance(nodes := await self._nodes(), Check):
+            return CheckedSelftest(checks=[nodes])
+        host = read(lambda db: _model_host(db, request.like, nodes))
+        chosen = [one for one in nodes if request.node is None or one.name.lower() == request.node.lower()]
+        if not chosen:
+            raise Invalid(f"the cluster has only {listed([one.name for one in nodes], 30)}", "node")
+        itself = [one for one in nodes if one.name.lower() == host.hostname]
+        candidates = await self._read({one.name: one for one in (*chosen, *itself)})
+        plan, model, alike = await self._model(host, next((candidates[one.name] for one in itself), None))
+        if plan is None or model is None:
+            return CheckedSelftest(checks=[alike])
+        image = read(lambda db: _image(db, request.image, plan, self.config))
+        memory_mib = memory.memory_needed(installer_of(image)) if image else memory.NEEDED_MIB[0][1]
+        needs = Needs(
+            memory=memory_mib << 20,
+            disks=(model.disks * DISK_GIB << 30) + DATA_BYTES,
+            subnet=self.config.pxe.subnet,
+            storage=request.storage,
+            bridge=request.bridge,
+            vlan=request.vlan,
+        )
+        placement = best_placement([candidates[one.name] for one in chosen], needs)
+        checks = [
+            *read(_other_tests),
+            *await self._strays(),
+            alike,
+            *self._installer(image, plan),
+            *placement.checks,
+        ]
+        if placement.place is None or any(check.blocks for check in checks):
+            return CheckedSelftest(checks=checks)
+        test = Selftest(
+            model=model,
+            place=placement.place,
+            vm=Vm.of(secrets.token_hex(16)),
+            memory_mib=memory_mib,
+            image_id=image.id if image else None,
+            image=image.name if image else self.config.proxmox.installer_url,
+            keep_minutes=request.keep_minutes,
+        )
+        return CheckedSelftest(checks=checks, order=_order(test, plan))
+
+    async def _nodes(self) -> Sequence[Node] | Check:
+        admin = self.machines.admin
+        if not admin.has_cluster:
+            advice = "Connect your cluster with `provd cluster connect ADDRESS`, or install its first node."
+            return impossible("cluster", "The test needs a node for its virtual machine.", advice=advice)
+        if admin.key is None:
+            return impossible("cluster", f"{NO_KEY}.")
+        problem = f"no response within {ASK_SECONDS:.0f} s"
+        with trio.move_on_after(ASK_SECONDS):
+            try:
+                cluster = await admin.cluster(None)
+            except ClusterFailed as exc:
+                problem = str(exc)
+            else:
+                no_quorum = impossible("cluster", "The cluster has no quorum, so it cannot create a guest.")
+                return sorted(cluster.nodes, key=lambda one: one.name) if cluster.quorate else no_quorum
+        return unknown("cluster", "provd could not read the cluster.", problem, "See `provd cluster check`.")
+
+    async def _strays(self) -> list[Check]:
+        """The machines of tests that this database does not know, for example after a restore."""
+        known = {
+            one.test.vm.vmid for one in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
+        }
+        with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
+            guests = await self.machines.admin.guests(None, avoid="")
+            if strays := [one.label for one in guests if one.name.startswith(NAME) and one.vmid not in known]:
+                message = (
+                    f"These guests look like machines of tests that provd does not know: {listed(strays)}."
+                )
+                return [warning("old machines", message, advice="Destroy them in Proxmox VE.")]
+        return []
+
+    async def _read(self, nodes: dict[str, Node]) -> dict[str, Candidate]:
+        machines = self.machines
+        online = [name for name, node in nodes.items() if node.online]
+        offers: dict[str, Offer | str] = dict.fromkeys(nodes, f"no response within {ASK_SECONDS:.0f} s")
+
+        async def ask(name: str) -> None:
+            try:
+                offers[name] = parse_offer(await machines.run(name, offer_command(), ASK_SECONDS), name)
+            except ClusterFailed as exc:
+                offers[name] = str(exc)
+
+        async with trio.open_nursery() as nursery:
+            for name in online:
+                nursery.start_soon(ask, name)
+            capacities = await read_capacities(machines.admin.open_node, online, {})
+        free = {name: one if isinstance(one, str) else one.memory for name, one in capacities.items()}
+        addresses = {one.name: one.address for one in machines.connection.remembered()}
+        return {
+            name: Candidate(
+                name=name,
+                address=addresses.get(name, ""),
+                busy=machines.fleet.store.read(partial(_busy, node=node)),
+                offer=offers[name],
+                memory=free.get(name, "it is offline"),
+            )
+            for name, node in nodes.items()
+        }
+
+    async def _model(
+        self, host: Host, node: Candidate | None
+    ) -> tuple[InstallPlan | None, Model | None, Check]:
+        """A running node is read as a rebuild would read it. For other hosts, what provd knows counts."""
+        name, firmware = host.hostname, None
+        if node is not None and isinstance(node.offer, Offer):
+            machine = await self.machines.admin.machine_of(node.name)
+            firmware = node.offer.firmware
+            if machine is not None and machine.layout is not None:
+                host = evolve(host, layout=machine.layout)
+            else:
+                node = None
+        plan = plan_or_reason(self.config, self.server_types.of(host), host)
+        if isinstance(plan, str):
+            return None, None, impossible("layout", f"{name} cannot be installed as configured: {plan}.")
+        is_read = firmware is not None and node is not None
+        firmware = firmware or self.machines.fleet.store.read(lambda db: _last_firmware(db, host))
+        model = Model(
+            host_id=host.id,
+            name=name,
+            uefi=firmware is not Firmware.BIOS,
+            secure_boot=firmware is Firmware.SECURE_BOOT,
+            filesystem=plan.filesystem,
+            raid=plan.raid,
+            disks=disks_for(plan.filesystem, plan.raid, len(plan.disks)),
+        )
+        message = f"The machine gets {model.firmware} and {model.layout}"
+        if is_read:
+            fewer = f" It has {len(plan.disks)} disks." if len(plan.disks) != model.disks else ""
+            return plan, model, ok("layout", f"{message}, like a rebuild of {name}.{fewer}")
+        message += f". provd could not read all that from {name}, so it used settings and earlier reports."
+        return plan, model, warning("layout", message, advice="Check that it is what you want to test.")
+
+    def _installer(self, image: Image | None, plan: InstallPlan) -> list[Check]:
+        config, checks = self.config, []
+        if image is None and not config.proxmox.installer_url:
+            advice = "Get one: `provd image download`."
+            checks.append(impossible("image", f"There is no image of {plan.product.label}.", advice=advice))
+        if self.installer_access.processor(image) is Processor.ARM64:
+            checks.append(impossible("image", "The test cannot run an image for arm64.", advice=OTHER_IMAGE))
+        if not config.network_confirmed:
+            checks.append(unconfirmed_network("network boot"))
+        elif not config.pxe.enabled:
+            message = "provd's network boot is off, so your own DHCP server must send the machine to provd."
+            checks.append(warning("network boot", message))
+        return checks
+
+
+def _validate(request: SelftestRequest, config: Config) -> None:
+    if not 0 <= request.keep_minutes <= LONGEST_KEEP_MINUTES:
+        raise Invalid(f"a machine can be kept for 0 to {LONGEST_KEEP_MINUTES} minutes", "keep_minutes")
+    if request.vlan is not None and not 1 <= request.vlan <= 4094:
+        raise Invalid("the VLAN must be between 1 and 4094", "vlan")
+    if request.vlan is not None and request.bridge is None:
+        raise Invalid("name the bridge of this VLAN, too", "bridge")
+    if request.image is not None and config.proxmox.installer_url:
+        raise Invalid("provd cannot choose an image, because proxmox.installer_url is set", "image")
+
+
+def _model_host(db: Db, name: str | None, nodes: Sequence[Node]) -> Host:
+    if name is not None:
+        return hosts.named(db, name)
+    names = [one.name.lower() for one in sorted(nodes, key=lambda one: not one.online)]
+    if not (found := [one for one in hosts.everyone(db) if one.hostname in names]):
+        raise Conflict("no node of the cluster is a host yet. Run `provd cluster import`")
+    return min(found, key=lambda one: names.index(one.hostname))
+
+
+def _image(db: Db, name: str | None, plan: InstallPlan, config: Config) -> Image | None:
+    if name is None:
+        return None if config.proxmox.installer_url else images.default(db, plan.product)
+    if (image := images.named(db, name)).product != plan.product:
+        raise Invalid(f"{name} is not an image of {plan.product.label}, which {plan.hostname} gets", "image")
+    return image
+
+
+def _last_firmware(db: Db, host: Host) -> Firmware:
+    reported = hardware.get(db, host.id)
+    bios = host.layout.bios if host.layout is not None else None
+    if bios or (bios is None and reported is not None and reported.hardware.bios):
+        return Firmware.BIOS
+    return Firmware.SECURE_BOOT if reported is not None and reported.hardware.secure_boot else Firmware.UEFI
+
+
+def _busy(db: Db, node: Node) -> str:
+    if not node.online:
+        return "is offline"
+    for one in operations.active(db):
+        if one.hostname == node.name.lower():
+            return f"is busy with operation {one.id}"
+    away = Away.read(db)
+    return "" if without([node.name], away.in_maintenance | away.closed) else "is in maintenance"
+
+
+def _other_tests(db: Db) -> list[Check]:
+    for one in operations.active(db):
+        if one.kind is Kind.SELFTEST:
+            message = f"Another test installation runs: operation {one.id}."
+            return [impossible("other test", message, advice="Wait for it, or cancel it.")]
+    left = [fate_of(one) for one in selftests.left_over(db)]
+    return [warning("other test", " ".join(left))] if left else []
+
+
+def _order(test: Selftest, plan: InstallPlan) -> SelftestOrder:
+    """Address, network card and sizes belong to the real machine, so they are left out."""
+    disks, given = test.vm.system_disks(test.model.disks), plan.disk_options
+    return SelftestOrder(
+        test=test,
+        options=HostOptions(
+            product=plan.product,
+            cluster=Membership.NONE,
+            filesystem=plan.filesystem,
+            raid=plan.raid,
+            disks=disks,
+            domain=plan.domain,
+            timezone=plan.timezone,
+            keyboard=plan.keyboard,
+            country=plan.country,
+            mailto=plan.mailto,
+        ),
+        layout=Layout(
+            filesystem=plan.filesystem,
+            raid=plan.raid,
+            disks=disks,
+            zfs=evolve(given, hdsize=None, arc_max=None) if isinstance(given, ZfsOptions) else DEFAULT_ZFS,
+            btrfs=evolve(given, hdsize=None) if isinstance(given, BtrfsOptions) else DEFAULT_BTRFS,
+        ),
+    )

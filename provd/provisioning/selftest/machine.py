@@ -1,0 +1,91 @@
+"""The commands for the virtual machine of a test installation. Source: qemu-server 9.2."""
+
+from base64 import b64encode
+from hashlib import sha256
+from importlib.resources import files
+
+from provd.domain.provisioning.selftest import DATA_BYTES, DISK_GIB, Selftest, Vm
+from provd.proxmox.ssh.shell import shell
+
+_SCRIPT = files(__package__).joinpath("machine.sh").read_text()
+
+
+def create_command(test: Selftest) -> str:
+    return _command(
+        "create", test, _data_line(test.vm), str(DATA_BYTES), *_disks(test), "--", *_options(test)
+    )
+
+
+def start_command(test: Selftest) -> str:
+    return _command("start", test)
+
+
+def watch_command(test: Selftest) -> str:
+    """It prints the `state`, unless the machine has moved."""
+    return _command("watch", test)
+
+
+def destroy_command(test: Selftest) -> str:
+    """It prints `unmarked` or `moved NODE` if it leaves the machine."""
+    return _command("destroy", test)
+
+
+def data_digest(vm: Vm) -> str:
+    """Of the data disk, as it was created."""
+    line = f"{_data_line(vm)}\n".encode()
+    return sha256((line * (DATA_BYTES // len(line) + 1))[:DATA_BYTES]).hexdigest()
+
+
+def _command(action: str, test: Selftest, *arguments: str) -> str:
+    vm = test.vm
+    return shell(_SCRIPT, action, str(vm.vmid), vm.mark, vm.serial, test.place.storage, *arguments)
+
+
+def _data_line(vm: Vm) -> str:
+    return f"The installer must not change this disk of {vm.name}."
+
+
+def _options(test: Selftest) -> list[str]:
+    vm, place = test.vm, test.place
+    tag = "" if place.vlan is None else f",tag={place.vlan}"
+    return _words(
+        {
+            "name": vm.name,
+            "description": "A test installation of provd, which destroys this machine afterwards. "
+            f"You may do that, too. Mark: {vm.mark}",
+            "ostype": "l26",
+            "machine": "q35",
+            "bios": "ovmf" if test.model.uefi else "seabios",
+            "cpu": "host",
+            "cores": "2",
+            "memory": str(test.memory_mib),
+            "balloon": "0",
+            # OVMF does not boot from the network without it.
+            "rng0": "source=/dev/urandom",
+            "net0": f"virtio={vm.mac},bridge={place.bridge}{tag}",
+            "smbios1": f"uuid={vm.uuid},serial={b64encode(vm.serial.encode()).decode()},base64=1",
+        }
+    )
+
+
+def _disks(test: Selftest) -> list[str]:
+    """They are SATA disks, because udev and the live system read different serial numbers from SCSI disks."""
+    model, storage = test.model, test.place.storage
+    system = {
+        f"sata{number}": f"{storage}:{DISK_GIB},serial={serial},backup=0"
+        for number, serial in enumerate(test.vm.system_disks(model.disks), start=1)
+    }
+    variables = {"efidisk0": f"{storage}:1,efitype=4m,pre-enrolled-keys={model.secure_boot:d}"}
+    return _words(
+        {
+            "boot": f"order={';'.join(['net0', *system])}",
+            **(variables if model.uefi else {}),
+            **system,
+            # An installer that ignores the selection takes the first disk.
+            "sata0": f"{storage}:0,serial={test.vm.data_disk},backup=0,import-from=",
+        }
+    )
+
+
+def _words(options: dict[str, str]) -> list[str]:
+    return [word for name, value in options.items() for word in (f"--{name}", value)]

@@ -1,0 +1,158 @@
+"""Runs the commands for the machines of test installations, and destroys those that outlive their test."""
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import NoReturn
+
+import trio
+from attrs import evolve, field, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, HostKeyMismatch
+from provd.domain.hosts import OperationId
+from provd.domain.provisioning.selftest import Selftest, SelftestRecord
+from provd.host_os.apt.replies import named_facts
+from provd.provisioning.selftest.machine import destroy_command, watch_command
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.connection import ClusterConnection
+from provd.store import operations
+from provd.store.baremetal import selftests
+from provd.store.database import now
+from provd.store.host_changes import Change, Fleet
+
+CREATE_SECONDS = 600.0
+"""Some storages write zeros to each new disk."""
+DESTROY_SECONDS = 130.0
+RETRY_SECONDS = 60.0
+WATCH_SECONDS = 20.0
+ASK_SECONDS = 20.0
+
+DESTROYED = "destroyed"
+LOOK_AT_NODE = "Check the tasks and the system log of that node."
+ENDED = {
+    "stopped": "was stopped: by somebody, or because its node ran out of memory",
+    DESTROYED: "was destroyed",
+    "io-error": "cannot write to its disks. Its storage may be full",
+    "internal-error": "has crashed",
+}
+"""By the state of a machine that does not go on."""
+
+
+@frozen(eq=False)
+class SelftestMachines:
+    fleet: Fleet
+    admin: ClusterAdmin
+    connection: ClusterConnection
+    _destroying: trio.Lock = field(init=False, factory=trio.Lock)
+
+    async def run(
+        self, node: str, command: str, seconds: float = CREATE_SECONDS
+    ) -> Mapping[str, Sequence[str]]:
+        """Raises `ClusterFailed`."""
+        try:
+            return named_facts(await self.admin.ask(node, command, seconds=seconds))
+        except HostKeyMismatch as exc:
+            raise ClusterFailed(str(exc)) from exc
+
+    async def watch(self, record: SelftestRecord) -> NoReturn:
+        """Raises `CannotInstall` when the machine has ended. If its node is silent, a deadline applies."""
+        while True:
+            await trio.sleep(WATCH_SECONDS)
+            if how := ENDED.get(await self.state(record)):
+                await self.fleet.change(lambda change: selftests.set_ended(change.db, record.operation_id))
+                raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
+
+    async def state(self, record: SelftestRecord) -> str:
+        """As `qm status` has it, or `DESTROYED`. Empty: it is unknown."""
+        with suppress(ClusterFailed):
+            return "".join(
+                (await self.run(record.test.place.node, watch_command(record.test), ASK_SECONDS))["state"]
+            )
+        return ""
+
+    async def destroy(self, operation_id: OperationId) -> SelftestRecord:
+        """The record says whether that worked. `serve` tries again after the operation."""
+        async with self._destroying:
+            record = self.fleet.store.read(lambda db: selftests.get(db, operation_id))
+            if record.is_gone:
+                return record
+            try:
+                is_gone, note = True, await self._destroy(record)
+            except ClusterFailed as exc:
+                is_gone, note = False, str(exc).rstrip(".")
+            return await self.fleet.change(partial(_save_fate, record, is_gone, note))
+
+    async def destroy_now(self, operation_id: OperationId) -> SelftestRecord:
+        """For an operator. Raises `Conflict` while the test runs, and `ClusterFailed`."""
+        self.fleet.store.read(lambda db: selftests.get(db, operation_id))
+        if self.fleet.store.read(lambda db: operations.get(db, operation_id)).active:
+            raise Conflict(f"the test still runs. To end it: provd operation cancel {operation_id}")
+        if not (record := await self.destroy(operation_id)).is_gone:
+            raise ClusterFailed(fate_of(record))
+        return record
+
+    async def serve(self) -> None:
+        """Destroy kept machines when their time is over, and retry failures, until cancelled."""
+        while True:
+            changed = self.fleet.change_signal.next()
+            if not (left := self.fleet.store.read_cached(selftests.left_over)):
+                await changed.wait()
+                continue
+            for record in left:
+                if record.keep_until is None or record.keep_until <= now():
+                    await self.destroy(record.operation_id)
+            waits = ((one.keep_until - now()).total_seconds() for one in left if one.keep_until is not None)
+            await trio.sleep(min([RETRY_SECONDS, *(max(seconds, 0) for seconds in waits)]))
+
+    async def _destroy(self, record: SelftestRecord) -> str:
+        """Returns why the machine is not provd's any more; empty if it is destroyed."""
+        test = record.test
+        if not (members := [one.name for one in self.connection.remembered()]):
+            raise ClusterFailed("provd knows no node of the cluster")
+        node = test.place.node if test.place.node in members else members[0]
+        found = await self.run(node, destroy_command(test), DESTROY_SECONDS)
+        if moved := "".join(found["moved"]):
+            if moved not in members:
+                return f"it is on {moved}, which is not a node of the cluster"
+            test = await self._follow(record, moved)
+            found = await self.run(moved, destroy_command(test), DESTROY_SECONDS)
+            if found["moved"]:
+                raise ClusterFailed("it migrates to another node")
+        return "it lacks the mark of this test" if found["unmarked"] else ""
+
+    async def _follow(self, record: SelftestRecord, node: str) -> Selftest:
+        test = evolve(record.test, place=evolve(record.test.place, node=node))
+        await self.fleet.store.write(lambda db: selftests.put(db, record.operation_id, test))
+        return test
+
+
+def fate_of(record: SelftestRecord) -> str:
+    """What has become of the machine, in one or two sentences."""
+    if record.is_gone:
+        if record.note:
+            return f"provd has left the {record.machine} alone: {record.note}."
+        return f"Nothing is left of the {record.machine}."
+    if record.keep_until is not None:
+        return (
+            f"The {record.machine} was kept, so that you can open its console in Proxmox VE. It ends at "
+            f"{record.keep_until:%Y-%m-%d %H:%M} UTC, or with `provd selftest --destroy`."
+        )
+    if record.note:
+        return f"The {record.machine} could not be destroyed: {record.note}. provd tries again each minute."
+    return f"The test uses the {record.machine}."
+
+
+def _save_fate(before: SelftestRecord, is_gone: bool, note: str, change: Change) -> SelftestRecord:
+    selftests.set_fate(change.db, before.operation_id, is_gone=is_gone, note=note)
+    after = selftests.get(change.db, before.operation_id)
+    if is_gone or note != before.note:
+        change.note(
+            NewActivity(
+                event=Event.SELFTEST_MACHINE_LEFT if note else Event.SELFTEST_MACHINE_DESTROYED,
+                message=fate_of(after),
+                level=Level.WARNING if note else Level.INFO,
+                operation_id=before.operation_id,
+            )
+        )
+    return after

@@ -1,0 +1,104 @@
+"""A test installation. Its virtual machine is a host that no list shows, and that ends with the operation."""
+
+from collections.abc import Mapping
+
+from attrs import evolve
+
+from provd.baremetal import boot_steps
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.identity import HostIdentity, Identity
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.errors import Conflict, Reason
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions, Outcome
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.operations.context import Context, Services
+from provd.operations.definition import Definition, Phase
+from provd.provisioning.rebuild.operation import REBUILD, in_state
+from provd.provisioning.rebuild.steps import set_up
+from provd.provisioning.selftest import steps as selftest
+from provd.provisioning.selftest.machines import fate_of
+from provd.store import hosts, images, operations, steps
+from provd.store.baremetal import disk_selections, identities, selftests
+from provd.store.host_changes import Change
+
+CAUSES: Mapping[str, str] = {
+    selftest.CREATE_MACHINE.name: "the storage is full or offline, or the cluster has lost its quorum",
+    selftest.START_MACHINE.name: "too little free memory on the node, or its bridge is down",
+    boot_steps.BOOT.name: "the bridge or VLAN is not provd's network; no DHCP server answers there, or it "
+    "gives addresses only to known machines; the switch port allows only one MAC address; or a firewall "
+    "blocks UDP 67, 69 or 4011 to provd. With Secure Boot, provd also needs shim. See `provd doctor`",
+    boot_steps.START_INSTALLER.name: "a damaged image (`provd image verify`), an ISO that provd cannot "
+    "start, no address from the DHCP server, or a firewall between the machine and provd",
+    boot_steps.INSTALL.name: "a damaged ISO, an option that this installer does not accept, or a full "
+    "storage. The installer's log is on the page of the operation",
+    boot_steps.START_SYSTEM.name: "the new system does not boot with this firmware mode, or it cannot "
+    "reach provd",
+    set_up.LOG_IN.name: "a firewall blocks SSH from provd to the machine",
+}
+"""The usual ones, by the step that has failed."""
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    assert options.selftest is not None
+    db, test = change.db, options.selftest.test
+    if any(one.kind is operation.kind and one != operation for one in operations.active(db)):
+        raise Conflict("another test installation has just started")
+    image = images.get(db, test.image_id) if test.image_id is not None else None
+    if image is not None:
+        operations.set_image(db, operation.id, image.id)
+    selftests.put(db, operation.id, test)
+    hosts.set_layout(db, host.id, options.selftest.layout)
+    machine = Identity(uuid=test.vm.uuid, serials=(test.vm.serial,))
+    identities.put(db, host.id, HostIdentity(known=machine, confirmed=True))
+    expects_list = services.disk_wipe.installer_access.boot_mode(image) is not BootMode.PLAIN
+    names = test.vm.system_disks(test.model.disks)
+    disk_selections.put(db, operation.id, DiskSelection(names=names, expects_list=expects_list))
+    services.keys.create(change, operation)
+    message = f"test installation of {test.image} for {test.model.name} started by {operation.started_by}"
+    change.note(NewActivity(event=Event.SELFTEST_STARTED, message=message, host_id=host.id))
+
+
+def _explain(context: Context, reason: Reason) -> Reason:
+    """The advice of the shared steps is about real hosts, so it is replaced."""
+    record, operation = selftest.record_of(context), context.operation
+    rows = context.fleet.store.read(lambda db: steps.of(db, operation.id))
+    failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
+    if failed is None or context.ending is not Outcome.FAILED:
+        return evolve(reason, evidence=[*reason.evidence, fate_of(record)])
+    advice = list(reason.advice)
+    if failed.name in CAUSES and not record.has_ended:
+        heard = context.services.network_start.trail.boot_of(record.test.vm.mac)
+        stuck = heard.missing if heard is not None else None
+        advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
+    return Reason(
+        reason.cause,
+        evidence=[f"It failed in the step “{failed.title}”.", *reason.evidence, fate_of(record)],
+        advice=[*advice, f"For a fault report: `provd report {operation.id}`."],
+    )
+
+
+def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    hosts.remove(change.db, host.id)
+
+
+SELFTEST = Definition(
+    phases=[
+        Phase("create", "Create the virtual machine", [selftest.CREATE_MACHINE]),
+        in_state(State.PXE_READY, selftest.START_MACHINE, selftest.watched(selftest.BOOT_MACHINE)),
+        in_state(State.PXE_BOOTED, selftest.watched(selftest.REACH_INSTALLER)),
+        in_state(State.INSTALLING, selftest.watched(boot_steps.INSTALL)),
+        in_state(State.INSTALLED, selftest.watched(boot_steps.START_SYSTEM)),
+        in_state(State.FIRST_BOOT, selftest.watched(set_up.LOG_IN), selftest.VERIFY),
+        Phase("destroy", "Destroy the virtual machine", [selftest.DESTROY_MACHINE]),
+    ],
+    on_start=_start,
+    on_run=REBUILD.on_run,
+    on_resume=REBUILD.on_resume,
+    on_success=_forget,
+    on_failure=_forget,
+    explain=_explain,
+)

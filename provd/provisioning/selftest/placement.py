@@ -1,0 +1,140 @@
+"""Whether a node can run the virtual machine of a test, and on which storage and bridge. It reads nothing."""
+
+from collections.abc import Sequence
+from ipaddress import IPv4Network
+
+from attrs import frozen
+
+from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.provisioning.selftest import Place
+from provd.domain.text.wording import listed, size
+from provd.provisioning.selftest.node import Offer
+
+STORAGE_RESERVE = 4 << 30
+"""Bytes that stay free, because a full storage stops the guests on it."""
+
+OTHER_NODE = "Choose another node (`--on`)."
+NAME_BRIDGE = "Name the bridge, and the VLAN if there is one (`--bridge`, `--vlan`)."
+
+
+@frozen(kw_only=True)
+class Needs:
+    memory: int
+    disks: int
+    """Both in bytes."""
+    subnet: IPv4Network | None
+    """Where provd answers machines. None: it does not, so the network of the node's own address is taken."""
+    storage: str | None = None
+    bridge: str | None = None
+    vlan: int | None = None
+    """These three are the operator's choices."""
+
+
+@frozen(kw_only=True)
+class Candidate:
+    name: str
+    address: str
+    busy: str = ""
+    """Why it takes no guest now. It completes a sentence that begins with its name."""
+    offer: Offer | str
+    memory: int | str
+    """Free bytes. In both, a text says why the node did not tell."""
+
+
+@frozen
+class Placement:
+    node: str
+    checks: Sequence[Check]
+    place: Place | None = None
+    """None: a check blocks."""
+
+
+def best_placement(candidates: Sequence[Candidate], needs: Needs) -> Placement:
+    """Among those with the fewest objections, the one with the most free memory."""
+
+    def rank(one: Candidate) -> tuple[bool, int, int]:
+        checks = place_on(one, needs).checks
+        memory = one.memory if isinstance(one.memory, int) else 0
+        return checks[0].blocks, sum(check.blocks for check in checks), -memory
+
+    return place_on(min(candidates, key=rank), needs)
+
+
+def place_on(node: Candidate, needs: Needs) -> Placement:
+    offer, usable = node.offer, _node(node)
+    if usable.blocks or isinstance(offer, str):
+        return Placement(node.name, [usable])
+    storage, room = _storage(node.name, offer, needs)
+    port, network = _bridge(node, offer, needs)
+    checks = [usable, _memory(node, needs), room, network]
+    if any(check.blocks for check in checks):
+        return Placement(node.name, checks)
+    return Placement(node.name, checks, Place(node=node.name, storage=storage, bridge=port[0], vlan=port[1]))
+
+
+def _node(node: Candidate) -> Check:
+    name, offer = node.name, node.offer
+    if node.busy:
+        return impossible("node", f"{name} {node.busy}.", advice=OTHER_NODE)
+    if isinstance(offer, str):
+        return unknown("node", f"provd could not read {name}.", offer, "See `provd cluster check`.")
+    if offer.processor != "x86_64":
+        return impossible("node", f"The test needs an x86-64 processor, but {name} has {offer.processor}.")
+    if not offer.has_kvm:
+        advice = f"Turn on virtualization in its firmware. {OTHER_NODE}"
+        return impossible("node", f"{name} cannot run virtual machines: it has no /dev/kvm.", advice=advice)
+    return ok("node", f"{name} can run virtual machines.")
+
+
+def _memory(node: Candidate, needs: Needs) -> Check:
+    if isinstance(node.memory, str):
+        return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory)
+    message = f"The machine needs {size(needs.memory)} of memory. {node.name} has {size(node.memory)} free."
+    if node.memory < needs.memory:
+        return impossible("memory", message, advice=f"Shut down some guests. {OTHER_NODE}")
+    return ok("memory", message)
+
+
+def _storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
+    wanted = needs.disks + STORAGE_RESERVE
+    found = [one for one in offer.storages if needs.storage in (None, one.name)]
+    known = ", ".join(f"{one.name}: {size(one.free)} free" for one in offer.storages)
+    if not found:
+        advice = f"It has {listed([one.name for one in offer.storages])}." if known else OTHER_NODE
+        which = "storage" if needs.storage is None else f"storage {needs.storage}"
+        return "", impossible("storage", f"{node} has no active {which} for disk images.", known, advice)
+    # A local storage is preferred, because filling it would harm fewer guests.
+    best = min(found, key=lambda one: (one.free < wanted, one.free >= wanted and one.shared, -one.free))
+    message = f"The disks need up to {size(needs.disks)}. {best.name} has {size(best.free)} free."
+    if best.free < wanted:
+        advice = f"Make room, so that {size(STORAGE_RESERVE)} stay free. {OTHER_NODE}"
+        return "", impossible("storage", message, known, advice)
+    return best.name, ok("storage", message, known)
+
+
+def _bridge(node: Candidate, offer: Offer, needs: Needs) -> tuple[tuple[str, int | None], Check]:
+    found = [
+        (name, None) if name in offer.bridges else offer.vlans.get(name, (name, None))
+        for name, address in offer.addresses
+        if (address.ip in needs.subnet if needs.subnet is not None else str(address.ip) == node.address)
+    ]
+    found = [one for one in found if one[0] in offer.bridges]
+    where = (
+        f"provd's network {needs.subnet}" if needs.subnet is not None else f"the network of {node.address}"
+    )
+    bridges = f"bridges: {listed(sorted(offer.bridges), 20) or 'none'}"
+    if needs.bridge is None and not found:
+        message = f"provd found no bridge of {node.name} in {where}."
+        return ("", None), impossible("bridge", message, bridges, NAME_BRIDGE)
+    port = bridge, vlan = found[0] if needs.bridge is None else (needs.bridge, needs.vlan)
+    if bridge not in offer.bridges:
+        return port, impossible("bridge", f"{node.name} has no bridge {bridge}.", bridges, NAME_BRIDGE)
+    # Proxmox VE would take the VLAN from the card into a new bridge, and the node would lose its address.
+    if vlan is not None and not offer.bridges[bridge] and f"{bridge}v{vlan}" not in offer.bridges:
+        message = f"{bridge} is not VLAN aware, so a guest in VLAN {vlan} would change the node's network."
+        return port, impossible("bridge", message, bridges, f"Make it VLAN aware. {OTHER_NODE}")
+    name = bridge if vlan is None else f"VLAN {vlan} of {bridge}"
+    if port not in found:
+        advice = "If it is not, the machine does not find provd."
+        return port, warning("bridge", f"provd cannot tell whether {name} is in {where}.", bridges, advice)
+    return port, ok("bridge", f"{name} is in {where}.", bridges)

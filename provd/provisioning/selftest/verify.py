@@ -1,0 +1,101 @@
+"""Compares the new system of a test machine with its model, and says what the test has shown."""
+
+from collections.abc import Collection, Iterator
+from importlib.resources import files
+
+from attrs import frozen
+
+from provd.domain.activity import Event
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.selftest import DATA_BYTES, Proof, Selftest, firmware_words
+from provd.host_os.apt.replies import named_facts
+from provd.provisioning.selftest.node import FIRMWARE, Firmware, parse_firmware
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+_SCRIPT = files(__package__).joinpath("installed.sh").read_text()
+
+EVENTS = (Event.BOOT_DISCOVER, Event.BOOT_SHIM, Event.BOOT_LOADER, Event.BOOT_IPXE, Event.HOST_INSPECTED)
+"""Those of the operation that prove a part which an installation can do without."""
+
+
+@frozen(kw_only=True)
+class Installed:
+    """What the new system says about itself. None: it did not tell."""
+
+    firmware: Firmware | None
+    data_digest: str | None
+    layout: Layout | None
+
+
+def installed_command(test: Selftest) -> str:
+    return shell(FIRMWARE + _SCRIPT, test.vm.data_disk, str(DATA_BYTES))
+
+
+def parse_installed(done: Completed, layout: Layout | None) -> Installed:
+    """Raises `ClusterFailed`."""
+    found = named_facts(done)
+    return Installed(
+        firmware=parse_firmware(found), data_digest=next(filter(None, found["data"]), None), layout=layout
+    )
+
+
+def unread(found: Installed) -> Iterator[str]:
+    """What provd could not compare."""
+    if found.data_digest is None:
+        yield "the data disk"
+    if found.firmware is None:
+        yield "whether Secure Boot is on"
+    if found.layout is None or found.layout.is_raid_assumed:
+        yield "the layout of the system's disks"
+
+
+def faults(test: Selftest, found: Installed, data_digest: str) -> Iterator[str]:
+    """Sentences about what is wrong."""
+    model, layout = test.model, found.layout
+    if found.data_digest not in (None, data_digest):
+        yield "The installation has changed the data disk."
+    if found.firmware is not None:
+        firmware = firmware_words(
+            uefi=found.firmware is not Firmware.BIOS, secure_boot=found.firmware is Firmware.SECURE_BOOT
+        )
+        if firmware != model.firmware:
+            yield f"The new system has booted with {firmware} instead of {model.firmware}."
+    if layout is None:
+        return
+    if set(layout.disks) != set(test.vm.system_disks(model.disks)):
+        yield f"The new system is on other disks than the selected ones: {', '.join(layout.disks)}."
+    elif (layout.filesystem, layout.raid) != (model.filesystem, model.raid):
+        has = layout.obstacle or " ".join(filter(None, ["it has", layout.filesystem, layout.raid]))
+        yield f"The new system should have {model.layout}, but {has}."
+
+
+def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
+    """For a test without faults. `seen` are those of `EVENTS` that its operation has logged."""
+    model = test.model
+    has_loader = Event.BOOT_SHIM in seen or Event.BOOT_LOADER in seen
+    # With BIOS, the card has its own iPXE, which asks by DHCP for the script.
+    has_asked = Event.BOOT_DISCOVER in seen or (Event.BOOT_IPXE in seen and not has_loader)
+    optional = {
+        "proxy DHCP beside your DHCP server": has_asked,
+        "the boot loader from provd": has_loader,
+        "the inspection of the disks by the live system": Event.HOST_INSPECTED in seen,
+    }
+    return Proof(
+        proven=(
+            f"an address from your DHCP server, and a network boot with {model.firmware}",
+            *(text for text, is_seen in optional.items() if is_seen),
+            f"the answer file, and the installer of {test.image}",
+            f"a new system with {model.layout}, on the selected disks",
+            "its first boot, its report to provd, and the login over SSH",
+            "a disk with data beside it, which is unchanged",
+        ),
+        unproven=(
+            *(f"{text}, which this test did not use" for text, is_seen in optional.items() if not is_seen),
+            f"the real firmware of {model.name}, its boot order and its switch port",
+            "the drivers for its network cards and disk controllers",
+            "its static address, its kernel arguments, and the sizes of its disks, volumes and ZFS cache",
+            "power control",
+            "the join, and the restore of its settings",
+        ),
+    )

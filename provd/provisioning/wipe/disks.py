@@ -1,0 +1,164 @@
+"""Erases disks with the live system, for a machine that is sold, returned or used for something else.
+
+Nothing is written before provd has compared machine and disks with what the operator confirmed: see
+`wipe_reports.py`. The order to erase is given once, to one start of the live system. If the machine restarts
+later, it boots its local disk, and the operation fails.
+"""
+
+from datetime import timedelta
+
+import trio
+from attrs import evolve, frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.power.control import BY_HAND
+from provd.baremetal.protection import Protection
+from provd.baremetal.pxe.start_machine import NetworkStart
+from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, without_shared_names
+from provd.domain.errors import Conflict, DeadlinePassed, WipeFailed
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import SETTLED, State
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.text.wording import duration
+from provd.operations.progress.deadlines import HostDeadlines
+from provd.operations.progress.timeline import MILESTONES
+from provd.proxmox.context import OperationContext
+from provd.store import operations
+from provd.store.baremetal import hardware, wipes
+from provd.store.cluster import node_machines, rejoins
+from provd.store.database import Db, now
+from provd.store.host_changes import Change, Fleet
+
+DECIDE_WITHIN = timedelta(hours=20)
+SILENT_FOR = timedelta(minutes=30)
+"""How long a machine that erases its disks may send nothing: somebody may replace a switch."""
+RESTARTED_FOR = timedelta(minutes=3)
+"""How long it may send nothing after it has booted from the network again."""
+
+
+@frozen(kw_only=True, eq=False)
+class DiskWipe:
+    """The actions of the steps in `steps/erase.py`."""
+
+    fleet: Fleet
+    network_start: NetworkStart
+    deadlines: HostDeadlines
+    installer_access: InstallerAccess
+
+    def prepare(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+        assert options.disks is not None
+        image = self.installer_access.find_live_image(change.db)
+        if image is None:
+            raise Conflict(f"no machine can boot the live system: {self.installer_access.live_problem}")
+        operations.set_image(change.db, operation.id, image.id)
+        wipes.put(change.db, operation.id, Wipe(disks=options.disks))
+        rejoins.forget(change.db, host.id)
+
+    def on_resume(self, change: Change, host: Host) -> None:
+        operation = operations.active_on(change.db, host.id)
+        wipe = wipes.find(change.db, operation.id) if operation is not None else None
+        if operation is not None and wipe is not None and wipe.offered_at and not wipe.ordered_at:
+            self.offer(change, host, operation)
+
+    def offer(self, change: Change, host: Host, operation: Operation) -> None:
+        """Let the machine boot the live system."""
+        until = self.deadlines.installer_end(host, operation, change.at)
+        wipes.update(
+            change.db, operation.id, lambda wipe: evolve(wipe, offered_at=change.at, offered_until=until)
+        )
+
+    async def boot(self, context: OperationContext) -> None:
+        """Wait until the machine has reported its disks."""
+        host = context.host
+        if self._wipe(context).offered_at is None:
+            await self.fleet.change(lambda change: self.offer(change, host, context.operation))
+        wipe = self._wipe(context)
+        if wipe.machine is not None or wipe.offered_until is None:
+            return
+        with trio.move_on_after(max(0.0, (wipe.offered_until - now()).total_seconds())):
+            async with trio.open_nursery() as nursery:
+                # Its reports are no contacts, so after a restart of provd this would reset a running machine.
+                nursery.start_soon(self.network_start.run, host.id)
+                await self.fleet.found(host.id, lambda db: wipes.get(db, context.operation.id).machine)
+                nursery.cancel_scope.cancel()
+            return
+        raise DeadlinePassed(
+            f"The machine did not boot the live system by {wipe.offered_until:%Y-%m-%d %H:%M} UTC. "
+            "No disk was changed.",
+            advice=[MILESTONES[State.PXE_READY].check, f"Then start it again, and {BY_HAND}."],
+        )
+
+    async def decide(self, context: OperationContext) -> None:
+        """Wait until the machine was told to erase its disks, which can need a decision of the operator."""
+        with trio.move_on_after(DECIDE_WITHIN.total_seconds()):
+            await self.fleet.found(context.host.id, lambda db: wipes.get(db, context.operation.id).ordered_at)
+            return
+        within = duration(DECIDE_WITHIN.total_seconds())
+        raise DeadlinePassed(f"Nobody selected the disks within {within}. No disk was changed.")
+
+    async def erase(self, context: OperationContext) -> None:
+        """Raises `WipeFailed` if a disk was not erased."""
+        began = now()
+        while True:
+            changed = self.fleet.change_signal.next()
+            wipe = self._wipe(context)
+            if wipe.is_over:
+                break
+            silent_since = max(began, wipe.heard_at or began)
+            last = self.network_start.trail.last_of(context.host.mac)
+            restarted = last is not None and last.at >= (wipe.heard_at or began)
+            left = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
+            if left <= timedelta():
+                raise WipeFailed(
+                    "The machine was restarted before all disks were erased."
+                    if restarted
+                    else f"The machine has sent nothing for {duration(SILENT_FOR.total_seconds())}.",
+                    evidence=list(unfinished(wipe)),
+                    advice=["Erase the disks again. What was overwritten so far is lost."],
+                )
+            with trio.move_on_after(left.total_seconds()):
+                await changed.wait()
+        if failed := wipe.in_state(DiskState.FAILED, DiskState.MISSING):
+            count = len(failed) + len(wipe.in_state(DiskState.ERASED))
+            raise WipeFailed(
+                f"{len(failed)} of {count} disks were not erased.",
+                evidence=list(unfinished(wipe)),
+                advice=["Try again, or destroy these disks. The certificate lists all of them."],
+            )
+        if not self._wipe(context).in_state(DiskState.KEPT):
+            host = context.host
+            await self.fleet.change(lambda change: node_machines.after_erasing(change.db, host))
+
+    def _wipe(self, context: OperationContext) -> Wipe:
+        return self.fleet.store.read(lambda db: wipes.get(db, context.operation.id))
+
+
+def check_can_go(host: Host, protection: Protection) -> None:
+    """Raises `Conflict` if the host is busy or protected."""
+    if host.state not in SETTLED:
+        raise Conflict(
+            f"{host.hostname} is busy ({host.state}). Wait until its operation ends, or cancel it first"
+        )
+    if reason := protection.reason(host):
+        raise Conflict(f"{reason}. Nothing was changed")
+
+
+def known_disks(db: Db, host_id: HostId) -> tuple[WipedDisk, ...]:
+    """The disks in the last hardware report, all to be erased."""
+    reported = hardware.get(db, host_id)
+    known = reported.hardware.disks if reported is not None else None
+    return tuple(without_shared_names([WipedDisk.known(disk, DiskState.WAITING) for disk in known or ()]))
+
+
+def unfinished(wipe: Wipe) -> list[str]:
+    """One sentence for each disk that was to be erased, but was not."""
+    told = {
+        DiskState.MISSING: "was not found in the machine, and still has its data",
+        DiskState.WAITING: "was not erased",
+    }
+    return [
+        f"{disk.described} {told.get(disk.state, f'was erased to {disk.percent}%')}"
+        + (f": {disk.detail}" if disk.detail else "")
+        for disk in wipe.disks
+        if disk.state not in (DiskState.ERASED, DiskState.KEPT, DiskState.UNDECIDED)
+    ]

@@ -1,0 +1,155 @@
+"""Starts a wipe, unless a check blocks it."""
+
+from collections.abc import Collection
+
+from attrs import evolve, frozen
+
+from provd.baremetal.images.installer_access import InstallerAccess
+from provd.baremetal.protection import Protection
+from provd.cluster.ok_to_stop import protected_volumes
+from provd.cluster.ok_to_stop.guests import with_last_guests
+from provd.cluster.ok_to_stop.unavailable import Away
+from provd.domain.activity import Event, NewActivity
+from provd.domain.baremetal.wipe import DiskState, WipedDisk, choose
+from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
+from provd.domain.cluster.recognition import Lookup
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.text.secrets import Secret
+from provd.domain.text.wording import capitalized
+from provd.operations.runner import Operations
+from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.wipe.disks import known_disks
+from provd.store import operations
+from provd.store.baremetal import wipes
+from provd.store.database import now
+from provd.store.host_changes import Change, Fleet
+
+
+@frozen(kw_only=True)
+class WipeRequest:
+    hostname: str
+    """The host's name, to confirm that all data on the disks will be lost."""
+    disks: tuple[str, ...] | None = None
+    """Serial numbers of the disks to erase. Default: all that are known. provd asks about others."""
+    force: bool = False
+    """Start although provd cannot check whether the host is a node."""
+    cluster_password: Secret | None = None
+
+
+@frozen(kw_only=True, eq=False)
+class WipeStarter:
+    fleet: Fleet
+    protection: Protection
+    preflight: Preflight
+    operations: Operations
+    installer_access: InstallerAccess
+
+    async def check(
+        self, host_id: HostId, password: Secret | None = None
+    ) -> tuple[PreflightReport, tuple[WipedDisk, ...]]:
+        """The checks, and the disks that the machine is known to have. Changes nothing."""
+        host = self.fleet.host(host_id)
+        lookup = await self.preflight.look_up(host, password)
+        cluster = _check_cluster(host, lookup)
+        if isinstance(lookup.survey, str) and not cluster.final:
+            cluster = with_last_guests(cluster, self.preflight.last_guests(host.hostname) or ())
+        disks = self.fleet.store.read(lambda db: known_disks(db, host.id))
+        copies = protected_volumes.copies_on(host.hostname, lookup.survey, self.fleet.store.read(Away.read))
+        kept = filter(None, [protected_volumes.erased(copies)])
+        checks = (self._check_free(host), self._check_live_system(), cluster, *kept, _check_disks(disks))
+        return PreflightReport(
+            host_id=host.id, hostname=host.hostname, at=now(), checks=checks, participle="erased"
+        ), disks
+
+    async def start(self, host_id: HostId, request: WipeRequest, by: str) -> Operation:
+        """Raises `BlockedByChecks`, and `Invalid` for a wrong request."""
+        host = self.fleet.host(host_id)
+        _check_name(host.hostname, request.hostname)
+        report, disks = await self.check(host_id, request.cluster_password)
+        report.raise_if_blocked(forced=request.force, override="To erase it anyway, set force to true.")
+        chosen = choose(disks, {disk.key for disk in disks} if request.disks is None else request.disks)
+        return await self.operations.start(host_id, Kind.WIPE, by, OperationOptions(disks=chosen))
+
+    async def select_disks(
+        self, operation_id: OperationId, hostname: str, disks: Collection[str], by: str
+    ) -> None:
+        """Erase the disks with these keys, and keep the others. Raises `Conflict` if provd did not ask."""
+
+        def decide(change: Change) -> None:
+            operation, wipe = operations.get(change.db, operation_id), wipes.find(change.db, operation_id)
+            if not operation.active or wipe is None or wipe.machine is None:
+                raise Conflict(f"operation {operation_id} does not wait for a selection of disks")
+            _check_name(operation.hostname, hostname)
+            wipe = wipe.decided(disks)
+            wipes.put(change.db, operation_id, wipe)
+            change.note(
+                NewActivity(
+                    event=Event.WIPE_DECIDED,
+                    message=f"{by} selected {wipe.described(DiskState.WAITING)}",
+                    host_id=operation.host_id,
+                    operation_id=operation_id,
+                )
+            )
+
+        await self.fleet.change(decide)
+
+    def _check_free(self, host: Host) -> Check:
+        if busy := self.fleet.store.read(lambda db: operations.busy(db, host)):
+            return impossible("host", f"{busy}.")
+        if reason := self.protection.reason(host):
+            advice = "Remove the protection on the host's page, or with `provd host unprotect HOST`."
+            return impossible("protection", f"{reason}.", advice=advice if host.protected else "")
+        return ok("protection", f"{host.hostname} is not protected, and provd does not run on it.")
+
+    def _check_live_system(self) -> Check:
+        if self.fleet.store.read(self.installer_access.find_live_image) is None:
+            return impossible(
+                "live system",
+                "No machine can boot the live system, which erases the disks.",
+                advice=f"{capitalized(self.installer_access.live_problem)}.",
+            )
+        return ok("live system", "The machine can boot the live system, which erases the disks.")
+
+
+def _check_cluster(host: Host, lookup: Lookup) -> Check:
+    survey, other = lookup.survey, other_member(host.hostname, lookup)
+    if lookup.is_only_node(host.hostname):
+        return impossible(
+            "cluster",
+            f"{host.hostname} is the only node of its cluster.",
+            advice="Erasing it destroys the cluster and all its guests. If you want that, run "
+            f"`provd cluster disconnect` and `provd cluster forget {host.hostname}` first. If "
+            "provisioning.yaml names the cluster, remove it there too, and restart provd.",
+        )
+    if lookup.node(host.hostname) is not None:
+        return impossible(
+            "cluster",
+            f"{host.hostname} is in the cluster.",
+            advice=f"Press “Remove…” on its page, and type {host.hostname} there to erase its disks too. Or "
+            f"run `provd host remove {host.hostname} --cluster remove --erase`.",
+        )
+    if other is not None and other.result is not Result.OK:
+        return evolve(other, name="cluster")
+    if isinstance(survey, str):
+        message = f"provd cannot check whether {host.hostname} is in the cluster."
+        return unknown("cluster", message, survey, "Run `provd cluster check`.")
+    return ok("cluster", f"{host.hostname} is not in the cluster.")
+
+
+def _check_name(hostname: str, typed: str) -> None:
+    if typed != hostname:
+        raise Invalid(f"must be the name of the host, {hostname}", "hostname")
+
+
+def _check_disks(disks: tuple[WipedDisk, ...]) -> Check:
+    if not disks:
+        return warning(
+            "disks",
+            "provd does not know the disks of this machine yet.",
+            advice="Select them on the page of the operation when the machine has reported them.",
+        )
+    return ok("disks", "provd erases only the disks that you select.")

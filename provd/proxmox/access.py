@@ -1,0 +1,221 @@
+"""Which cluster the hosts join, and provd's credentials for it.
+
+It is the existing cluster of the configuration, or else the one that provd creates or connects. The latter
+can appear at any time, so everything reads these values at each use. The configured cluster can be connected
+too, unless files have its token and key.
+"""
+
+from contextlib import suppress
+from functools import partial
+from ipaddress import ip_address
+
+from attrs import evolve, frozen
+
+from provd.config.provisioning import Config, NewMachines, ProxmoxSection
+from provd.config.server_types import ServerTypes
+from provd.domain.errors import ConfigError, StoreError
+from provd.domain.hosts import Host, HostId, IPAddress
+from provd.domain.lifecycle import State
+from provd.domain.text.secrets import Secret
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.proxmox.credentials.files import ClusterCredentials
+from provd.store.admin import accounts
+from provd.store.cluster import created_cluster, node_machines, own_access
+from provd.store.cluster.created_cluster import CreatedCluster
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.database import Db, Store
+from provd.system.keys import RESTORE_KEY, KeyPair, Seal
+
+KEY_IS_LOST = "If the key is lost, connect the cluster again"
+
+_KEY, _TOKEN = "created_cluster/key", "created_cluster/token"  # contexts of sealed values
+
+
+@frozen
+class _Created:
+    """A row with its secrets decrypted."""
+
+    row: CreatedCluster
+    section: ProxmoxSection
+    credentials: ClusterCredentials
+
+
+class ClusterAccess:
+    def __init__(
+        self,
+        config: Config,
+        server_types: ServerTypes,
+        credentials: ClusterCredentials,
+        store: Store,
+        seal: Seal,
+    ) -> None:
+        self._config = config
+        self._server_types = server_types
+        self.from_files = credentials
+        self._store = store
+        self._seal = seal
+        self._opened: _Created | None = None
+
+    def check(self) -> None:
+        """Raises `ConfigError` if the cluster was created with another sealing key."""
+        if self.is_lost:
+            raise ConfigError(
+                "the credentials for the cluster that provd created are encrypted with another database key",
+                advice=[RESTORE_KEY, KEY_IS_LOST],
+            )
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the sealing key does not open the credentials. The cluster stays, so that checks block."""
+        created = self._created()
+        return created is not None and created.credentials.key is None
+
+    @property
+    def section(self) -> ProxmoxSection:
+        created = self._created()
+        return created.section if created is not None else self._config.proxmox
+
+    @property
+    def credentials(self) -> ClusterCredentials:
+        created = self._created()
+        return created.credentials if created is not None else self._configured()
+
+    def _configured(self) -> ClusterCredentials:
+        """Those of the files. A renewed token applies until its file has another one."""
+        sealed = self._store.read_cached(own_access.sealed_token)
+        if sealed is not None:
+            with suppress(StoreError):
+                return evolve(self.from_files, token=self._open_token(sealed, self._successor))
+        return self.from_files
+
+    @property
+    def _successor(self) -> str:
+        """The context of a renewed token."""
+        token = self.from_files.token
+        return f"own_access/{self._seal.token(token.header if token is not None else '').reveal()}"
+
+    def _open_token(self, sealed: bytes, context: str) -> ApiToken:
+        return ApiToken.parse(Secret(self._seal.open(sealed, context).decode()))
+
+    @property
+    def created(self) -> CreatedCluster | None:
+        """The cluster that provd has created or connected, or is about to create."""
+        row = self._store.read_cached(created_cluster.get)
+        if row is None or self._config.proxmox.existing_node is None:
+            return row
+        return row if not self.is_set_by_files and self.is_configured(row.fingerprint or "") else None
+
+    @property
+    def is_set_by_files(self) -> bool:
+        """Whether the configuration has the cluster, its token and its key."""
+        return self._config.proxmox.existing_node is not None and self.from_files.has_own_access
+
+    @property
+    def configured_fingerprint(self) -> str:
+        """Empty: the configuration names no cluster."""
+        return self._config.proxmox.join_fingerprint
+
+    def is_configured(self, fingerprint: str) -> bool:
+        """Whether provd knows this certificate as one of the cluster that the configuration names."""
+        if not (named := self.configured_fingerprint):
+            return False
+        return fingerprint == named or {fingerprint, named} <= self._store.read_cached(accounts.certificates)
+
+    @property
+    def exists(self) -> bool:
+        return self.section.existing_node is not None
+
+    def joins(self, host: Host, db: Db | None = None) -> bool:
+        """Whether `host` is or is to be a member of the cluster. A transaction passes its `db`."""
+        created = self.created if db is None else created_cluster.get(db)
+        clustered = self._config.proxmox.existing_node is not None or created is not None
+        if not clustered or not self._server_types.is_standalone(host):
+            return clustered
+        # Options describe the next installation. They do not take a node out of its cluster.
+        is_member = partial(node_machines.is_member, host=host)
+        return self._store.read(is_member) if db is None else is_member(db)
+
+    def can_log_in(self, host: Host) -> bool:
+        """Whether the host is a ready member, and provd has an SSH key for the cluster."""
+        return host.state is State.READY and self.joins(host) and self.credentials.key is not None
+
+    def creates(self, host: Host) -> bool:
+        """Whether `host` is the first member of a new cluster, and has not finished to create it."""
+        created = self.created
+        return created is not None and created.first_host == host.id
+
+    def must_confirm(self, host: Host) -> bool:
+        """Whether an operator has to confirm a new machine of `host`."""
+        return self._config.identity is NewMachines.CONFIRM and self.joins(host)
+
+    @property
+    def own_user(self) -> str:
+        """provd's user in a cluster that it connects. Neither a person nor another provd has this name."""
+        derived = f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+        return self._store.read_cached(own_access.user) or derived
+
+    @property
+    def is_connected(self) -> bool:
+        """Whether an administrator has connected provd to an existing cluster."""
+        is_recovered = self._store.read_cached(own_access.user) is not None
+        return self.created is not None and (is_recovered or self._is_own(self.credentials.token))
+
+    def _is_own(self, token: ApiToken | None) -> bool:
+        return token is not None and token.name.startswith(f"{self.own_user}!")
+
+    def plan(self, db: Db, name: str, first_host: HostId | None, key: KeyPair | None = None) -> None:
+        """`first_host` will create the cluster, and all other hosts join it. None: it exists, with `key`."""
+        sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
+        row, former = (
+            CreatedCluster(name=name, first_host=first_host, sealed_key=sealed),
+            created_cluster.get(db),
+        )
+        if former is not None and former.exists and former.name == name:  # It only gets new credentials.
+            row = evolve(row, no_subscription=former.no_subscription)
+        created_cluster.put(db, row)
+
+    def set_created(self, db: Db, address: IPAddress | str, fingerprint: str, token: ApiToken) -> None:
+        row = created_cluster.get(db)
+        assert row is not None, "a plan is only deleted while no host creates the cluster"
+        sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
+        row = evolve(row, address=str(address), fingerprint=fingerprint, sealed_token=sealed)
+        created_cluster.put(db, row)
+        accounts.follow_cluster(db, self.configured_fingerprint or fingerprint)
+        accounts.add_certificates(db, [fingerprint])
+
+    def set_token(self, db: Db, token: ApiToken) -> None:
+        """Use it from now on, also in place of one from a file."""
+        text, row = token.text.reveal().encode(), self.created
+        if row is None:
+            own_access.set_sealed_token(db, self._seal.seal(text, self._successor))
+        elif (row := created_cluster.get(db)) is not None:
+            created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
+
+    def identify_by(self, db: Db, member: RememberedMember) -> None:
+        """Recognize the cluster by another member or certificate. A configured one only for the sign-in."""
+        if (row := created_cluster.get(db)) is not None and row.exists:
+            created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
+        accounts.add_certificates(db, [member.fingerprint])
+
+    def _created(self) -> _Created | None:
+        row = self.created
+        if row is None:
+            return None
+        if self._opened is None or self._opened.row != row:
+            self._opened = self._open(row)
+        return self._opened
+
+    def _open(self, row: CreatedCluster) -> _Created:
+        """Without token and key if the sealing key was replaced."""
+        credentials = ClusterCredentials(password=self.from_files.password)
+        with suppress(StoreError):
+            token = self._open_token(row.sealed_token, _TOKEN) if row.sealed_token is not None else None
+            comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
+            key = KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment)
+            credentials = evolve(credentials, token=token, key=key)
+        section = evolve(
+            self._config.proxmox,
+            existing_node=ip_address(row.address) if row.address is not None else None,
+            join_fingerprint=row.fingerprint or "",
+        )
+        return _Created(row, section, credentials)

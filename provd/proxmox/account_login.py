@@ -1,0 +1,132 @@
+"""Asks a node of the connected cluster whether somebody's password and second factor are right."""
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
+
+import trio
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact
+from provd.domain.text.secrets import Secret
+from provd.proxmox.api.client import Ticket, connect
+from provd.proxmox.api.responses import parse, read_response, rows
+from provd.proxmox.certificate_changes import being_installed
+from provd.proxmox.connection import ClusterConnection
+from provd.proxmox.known_nodes import Candidate
+from provd.store.admin import accounts
+from provd.store.cluster import departures
+from provd.store.database import Store
+from provd.store.monitoring import node_readings
+
+FIND_SECONDS = 3.0
+"""Time limit for a node to show that it is up."""
+LOGIN_SECONDS = 20.0
+"""A node takes 3 s to refuse a password, and may have to ask a directory server."""
+
+
+@frozen(kw_only=True)
+class Realm:
+    """A row of `/access/domains`."""
+
+    realm: str
+    type: str
+
+    @property
+    def has_passwords(self) -> bool:
+        return self.type != "openid"
+
+    @property
+    def may_ignore_case(self) -> bool:
+        """Only these types have the option `case-sensitive`, whose value the list does not have."""
+        return self.type in ("ldap", "ad")
+
+
+@frozen
+class LoginNode:
+    """A node that has just responded."""
+
+    node: Candidate
+    realms: Mapping[str, Realm]
+
+
+@frozen(eq=False)
+class AccountLogin:
+    connection: ClusterConnection
+    store: Store
+    is_on: Callable[[], bool] = lambda: True
+    """The setting `proxmox.sign_in`."""
+
+    @property
+    def has_cluster(self) -> bool:
+        return self.connection.section.existing_node is not None
+
+    @property
+    def sees_quorum(self) -> bool:
+        """At provd's last look. False also if it could not read the cluster, or has never looked."""
+        readings = self.store.read(node_readings.everyone).values()
+        return any(one.contact is Contact.ONLINE and one.quorate for one in readings)
+
+    def nodes(self) -> list[Candidate]:
+        """Those that may get a password, in the order in which to ask them.
+
+        These are the nodes that the cluster has listed last, unless provd has removed or is installing them.
+        One that is cut off misses changes of the accounts. It is left out while the others have quorum, and
+        comes last otherwise.
+        """
+        section = self.connection.section
+        if section.existing_node is None:
+            return []
+        ours, gone, installing = self.store.read(
+            lambda db: (accounts.certificates(db), departures.gone(db), being_installed(db))
+        )
+        listed = [one for one in self.connection.known.listed_last() if one.fingerprint in ours]
+        found = [Candidate(one.name, one.address, one.fingerprint) for one in listed]
+        configured = Candidate("", str(section.existing_node), section.join_fingerprint)
+        usable = (
+            one
+            for one in found or [configured]
+            if one.name.lower() not in gone and one.address not in installing
+        )
+        readings = self.store.read(node_readings.everyone)
+        away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
+        if self.sees_quorum:
+            usable = (one for one in usable if one.name.lower() not in away)
+        return sorted(usable, key=lambda one: (one.name.lower() in away, one.address != configured.address))
+
+    async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:
+        """The first node that responds with its pinned certificate. It gets no secret yet."""
+        nodes = [one for one in self.nodes() if one not in without]
+        found: dict[Candidate, LoginNode] = {}
+        asked = {node: trio.Event() for node in nodes}
+
+        async def ask(node: Candidate) -> None:
+            with suppress(ClusterFailed), trio.move_on_after(FIND_SECONDS):
+                found[node] = LoginNode(node, {one.realm: one for one in await self._realms(node)})
+            asked[node].set()
+
+        async with trio.open_nursery() as nursery:
+            for node in nodes:
+                nursery.start_soon(ask, node)
+            for node in nodes:
+                await asked[node].wait()
+                if node in found:
+                    nursery.cancel_scope.cancel(reason="one node is enough")
+        return next((found[node] for node in nodes if node in found), None)
+
+    async def request_ticket(
+        self, node: Candidate, account: str, secret: Secret, challenge: str = ""
+    ) -> Ticket | None:
+        """Like `Member.request_ticket`. Raises `ClusterFailed`."""
+        if node not in self.nodes():
+            raise ClusterFailed(f"{node} is no longer a node of the cluster")
+        with trio.move_on_after(LOGIN_SECONDS):
+            async with connect(node.address, self.connection.section.api_port, node.fingerprint) as member:
+                return await member.request_ticket(secret, user=account, challenge=challenge)
+        raise ClusterFailed(f"{node} did not respond within {LOGIN_SECONDS:.0f} s")
+
+    async def _realms(self, node: Candidate) -> Sequence[Realm]:
+        async with connect(node.address, self.connection.section.api_port, node.fingerprint) as member:
+            asked = f"{member.name}/access/domains"
+            data = read_response(await member.send("GET", "/access/domains"), asked)
+        return [parse(Realm, row, asked) for row in rows(data, asked)]

@@ -1,0 +1,372 @@
+"""The REST API of one cluster member.
+
+The member is identified by the fingerprint of its certificate. Only it, and nodes whose certificates it
+lists, receive requests. Root's password gives full access, an API token only reads: changes of members need
+root@pam, whatever the token's privileges (pve-cluster 8.1 to 9.1). Each member has its own root password.
+"""
+
+import re
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager, suppress
+from datetime import datetime
+from email.utils import parsedate_to_datetime
+from functools import partial
+from types import MappingProxyType
+from typing import Any, Self
+from urllib.parse import quote, unquote
+
+import trio
+from attrs import define, evolve, field, frozen
+
+from provd.domain.accounts import ROOT
+from provd.domain.errors import ClusterFailed
+from provd.domain.hosts import IPAddress
+from provd.domain.text.secrets import Secret
+from provd.proxmox.api.repeats import Interrupted, Repeats
+from provd.proxmox.api.responses import parse, read_response, rows, unexpected
+from provd.proxmox.credentials.api_token import ApiToken
+from provd.system.http_client import (
+    DROPPED,
+    AsyncClient,
+    HTTPError,
+    InvalidURL,
+    Response,
+    describe_failure,
+    find_mismatch,
+    open_client,
+)
+
+HA_STATUS = "/cluster/ha/status/current"
+
+DIRECT_SECONDS = 2.0
+"""Time limit for asking another node itself. provd may have no route to its address."""
+
+
+class LoginRefused(ClusterFailed):
+    """The password or token is invalid or not sufficient. Trying again does not help, and takes 3 s each
+    time."""
+
+
+class CertificateChanged(Interrupted):
+    """The machine at the member's address presents another certificate than the pinned one."""
+
+    def __init__(self, name: str, expected: str, actual: str) -> None:
+        super().__init__(
+            f"the certificate of {name} is not the pinned one: {expected} was expected, it presents {actual}"
+        )
+        self.expected = expected
+        self.actual = actual
+
+
+@frozen(kw_only=True)
+class NodeStatus:
+    name: str
+    nodeid: int
+    """0 without a cluster."""
+    ip: IPAddress | None = None
+    """None if the requested member has not seen the node since it started."""
+    online: bool
+    local: bool = False
+    """Whether this is the member that answered."""
+
+
+@frozen(kw_only=True)
+class ClusterStatus:
+    name: str | None
+    """None without a cluster."""
+    quorate: bool
+    version: int
+    """The config_version in corosync.conf, which grows with every change of members. 0 without a cluster."""
+    nodes: tuple[NodeStatus, ...]
+    ha_reply: object = field(default=None, eq=False, repr=False)
+    """The response to `HA_STATUS` that `quorate` is from. None without a cluster."""
+
+    def is_like(self, other: "ClusterStatus | None") -> bool:
+        """The same member says the same. The order of the nodes can differ between two responses."""
+        if other is None or set(self.nodes) != set(other.nodes):
+            return False
+        return evolve(self, nodes=other.nodes) == other
+
+
+@frozen(kw_only=True)
+class ConfigNode:
+    """A member in corosync.conf, online or not."""
+
+    name: str
+    nodeid: int
+    quorum_votes: int = 1
+    """The default is that of corosync.conf(5)."""
+    ring0_addr: str | None = None
+    """An address, or a name that all members can resolve."""
+    links: Mapping[int, str] = MappingProxyType({})
+    """All addresses, by link number."""
+
+
+@frozen(kw_only=True)
+class ClusterRow:
+    """The row of type `cluster` in `/cluster/status`."""
+
+    name: str
+    quorate: bool
+    version: int
+
+
+@frozen(kw_only=True)
+class QuorumRow:
+    """The row of type `quorum` in `/cluster/ha/status/current`."""
+
+    quorate: bool
+
+
+@frozen(kw_only=True)
+class NodeRow:
+    """A row of `/nodes`."""
+
+    node: str
+    ssl_fingerprint: str | None = None
+    """None while a node is being added and has no certificate yet."""
+
+
+@frozen(kw_only=True)
+class CorosyncFiles:
+    """What makes a machine a cluster member. Whoever has the key can become root on every member."""
+
+    conf: bytes
+    authkey: bytes = field(repr=False)
+
+
+@frozen(kw_only=True)
+class Ticket:
+    """The response of `/access/ticket`."""
+
+    ticket: str = field(repr=False)
+    CSRFPreventionToken: str = field(default="", repr=False)
+    """Required for requests that change something. Missing if a second factor is needed."""
+    NeedTFA: bool = False
+    username: str = ""
+    """As Proxmox VE spells it."""
+
+
+@define(eq=False)
+class Member:
+    """One member. `log_in` or `use_token` comes first."""
+
+    name: str
+    """`address:port`, for messages."""
+    client: AsyncClient
+    headers: dict[str, str] = field(factory=dict, repr=False)
+    user: str = ""
+    """`root@pam`, or the name of a token."""
+    node_name: str = ""
+    """Its name in the cluster; empty until the first call of `status`."""
+    _repeats: Repeats = field(factory=Repeats, init=False, repr=False)
+
+    @classmethod
+    def at(cls, address: str, port: int, client: AsyncClient) -> Self:
+        return cls(f"[{address}]:{port}" if ":" in address else f"{address}:{port}", client)
+
+    @property
+    def is_root(self) -> bool:
+        """Whether it allows changes of members."""
+        return self.user == ROOT
+
+    async def log_in(self, password: Secret) -> None:
+        """As root@pam. Raises `LoginRefused` if the password is invalid or not sufficient."""
+        answer = await self.request_ticket(password)
+        if answer is None:
+            raise LoginRefused(
+                f"{self.name} rejected the cluster's root password",
+                advice=["Enter the correct one, or correct credentials.cluster_password_file"],
+            )
+        if answer.NeedTFA:
+            raise LoginRefused(
+                f"root@pam has a second factor on {self.name}, so its password is not enough: give provd an"
+                " API token and an SSH key, for example with `provd cluster connect`"
+            )
+        self.use_ticket(answer)
+
+    async def request_ticket(
+        self, password: Secret, *, user: str = ROOT, challenge: str = ""
+    ) -> Ticket | None:
+        """None: it was rejected. With the ticket of a `challenge`, `password` is the second factor."""
+        path = "/access/ticket"
+        form = {"username": user, "password": password.reveal()}
+        response = await self.send("POST", path, form | ({"tfa-challenge": challenge} if challenge else {}))
+        if response.status_code == 401:
+            return None
+        return parse(Ticket, read_response(response, f"{self.name}{path}"), f"{self.name}{path}")
+
+    def use_ticket(self, answer: Ticket) -> None:
+        self.user = ROOT
+        # Tickets can contain characters that end a cookie (RFC 6265 §4.1.1).
+        self.headers["Cookie"] = f"PVEAuthCookie={quote(answer.ticket, safe='')}"
+        self.headers["CSRFPreventionToken"] = answer.CSRFPreventionToken
+
+    async def use_stand_in(self, token: ApiToken, ticket: Secret) -> bool:
+        """Whether it accepts this ticket in place of the token. Without a CSRF token, a ticket only reads."""
+        self.user = token.name
+        self.headers["Cookie"] = f"PVEAuthCookie={quote(ticket.reveal(), safe='')}"
+        if (await self.send("GET", "/version")).status_code == 200:
+            return True
+        del self.headers["Cookie"]
+        return False
+
+    async def use_token(self, token: ApiToken) -> None:
+        """Raises `LoginRefused` if the member does not accept it."""
+        self.user = token.name
+        self.headers["Authorization"] = token.header
+        response = await self.send("GET", "/version")
+        if response.status_code == 401:
+            raise LoginRefused(
+                f"{self.name} rejected the API token {token.name}. Unless another provd has taken over,"
+                " disconnect and connect the cluster again,"
+                " or correct credentials.cluster_token_file; `pveum user token list` shows all tokens"
+            )
+        read_response(response, f"{self.name}/version")
+
+    async def status(self) -> ClusterStatus:
+        """The current status as seen by this member. Without quorum, the other members can see another
+        one."""
+        status = parse_status(await self.get("/cluster/status"), f"{self.name}/cluster/status")
+        self.node_name = next((node.name for node in status.nodes if node.local), self.node_name)
+        if status.name is None:
+            return status
+        quorate, ha_reply = await self.quorum()
+        return evolve(status, quorate=quorate, ha_reply=ha_reply)
+
+    async def quorum(self) -> tuple[bool, object]:
+        """Return whether HA sees a quorum, and its whole response, which also lists the services.
+
+        `quorate` in `/cluster/status` can be minutes old: each API worker caches it until the members change
+        (pve-cluster 9.1, cfs_update).
+        """
+        reply, asked = await self.get(HA_STATUS), f"{self.name}{HA_STATUS}"
+        for row in rows(reply, asked):
+            if row.get("type") == "quorum":
+                return parse(QuorumRow, row, asked).quorate, reply
+        raise unexpected(asked, "no row about the quorum")
+
+    async def config_nodes(self) -> tuple[ConfigNode, ...]:
+        """The configured members with their votes; empty without a cluster."""
+        asked = f"{self.name}/cluster/config/nodes"
+        return tuple(
+            evolve(parse(ConfigNode, {**row, "links": {}}, asked), links=parse_links(row, asked))
+            for row in rows(await self.get("/cluster/config/nodes"), asked)
+        )
+
+    async def fingerprints(self) -> dict[str, str]:
+        """The SHA-256 fingerprint of each node's API certificate, as upper-case pairs."""
+        asked = f"{self.name}/nodes"
+        found = [parse(NodeRow, row, asked) for row in rows(await self.get("/nodes"), asked)]
+        return {row.node: row.ssl_fingerprint.upper() for row in found if row.ssl_fingerprint}
+
+    async def add_node(self, name: str, options: Mapping[str, str]) -> CorosyncFiles:
+        """List `name` as a member. Needs root's password. Raises `ClusterFailed`."""
+        path = f"/cluster/config/nodes/{quote(name, safe='')}"
+        asked = f"{self.name}{path}"
+        match read_response(await self.send("POST", path, dict(options)), asked):
+            # Each byte of the key is one character.
+            case {"corosync_conf": str(conf), "corosync_authkey": str(key)} if max(key, default="") <= "\xff":
+                return CorosyncFiles(conf=conf.encode(), authkey=key.encode("latin-1"))
+        raise unexpected(asked, "no key for corosync")
+
+    async def delete_node(self, name: str) -> None:
+        """Remove another member from the cluster. Needs root's password.
+
+        Raises `ClusterFailed` if the cluster has no quorum, or if the member is unknown, which includes one
+        that was removed before.
+        """
+        path = f"/cluster/config/nodes/{quote(name, safe='')}"
+        read_response(await self.send("DELETE", path), f"{self.name}{path}")
+
+    async def get(self, path: str) -> Any:
+        """Repeats a read that fails for a passing reason. Raises `ClusterFailed`."""
+        return read_response(await self._repeats.read(partial(self._read, path)), f"{self.name}{path}")
+
+    async def _read(self, path: str) -> Response:
+        """For a minute after a node got a new certificate, as in a join, the others forward nothing to it
+        (pve-manager, CertCache.pm). Tickets and tokens are valid on all members, so provd asks it itself."""
+        response = await self.send("GET", path)
+        if response.status_code == 596 and (node := re.match("/nodes/([^/]+)/", path)):
+            with trio.move_on_after(DIRECT_SECONDS), suppress(ClusterFailed):
+                return await self._read_from(unquote(node[1]), path) or response
+        return response
+
+    async def _read_from(self, node: str, path: str) -> Response | None:
+        """None: this member lists no address or certificate of `node`, or the login is not valid there."""
+        status = parse_status(await self.get("/cluster/status"), f"{self.name}/cluster/status")
+        address = next((one.ip for one in status.nodes if one.name == node), None)
+        fingerprint = (await self.fingerprints()).get(node)
+        if address is None or fingerprint is None:
+            return None
+        async with connect(str(address), int(self.name.rpartition(":")[2]), fingerprint) as other:
+            other.headers = self.headers
+            response = await other.send("GET", path)
+        return response if response.status_code != 401 else None
+
+    async def send(self, method: str, path: str, form: dict[str, str] | None = None) -> Response:
+        url = f"https://{self.name}/api2/json{path}"
+        try:
+            return await self.client.request(method, url, data=form, headers=self.headers)
+        except (HTTPError, InvalidURL) as exc:
+            if mismatch := find_mismatch(exc):
+                raise CertificateChanged(self.name, mismatch.expected, mismatch.actual) from exc
+            kind = Interrupted if isinstance(exc, DROPPED) else ClusterFailed
+            raise kind(f"cannot connect to the node {self.name}: {describe_failure(exc)}") from exc
+
+
+async def check_certificate(address: str, port: int, fingerprint: str) -> None:
+    """Compare the certificate at this address in a TLS handshake.
+
+    Raises `CertificateChanged` if it differs, and `ClusterFailed` if there is no answer.
+    """
+    async with connect(address, port, fingerprint) as member:
+        await member.send("GET", "/version")
+
+
+async def read_clock(address: str, port: int, fingerprint: str) -> datetime:
+    """The time on a member. Needs no login. Raises `ClusterFailed`."""
+    async with connect(address, port, fingerprint) as member:
+        # pveproxy answers this path without a login. For others it waits three seconds.
+        response = await member.send("GET", "/access/domains")
+    try:
+        return parsedate_to_datetime(response.headers["Date"])
+    except (LookupError, ValueError) as exc:
+        raise unexpected(member.name, "no valid Date header") from exc
+
+
+@asynccontextmanager
+async def connect(address: str, port: int, fingerprint: str) -> AsyncIterator[Member]:
+    """A new connection without a login."""
+    async with open_client(fingerprint=fingerprint) as client:
+        yield Member.at(address, port, client)
+
+
+def parse_links(row: dict[str, Any], asked: str) -> Mapping[int, str]:
+    return {
+        int(found[1]): parse(str, value, asked)
+        for key, value in row.items()
+        if (found := re.fullmatch(r"ring([0-7])_addr", key))
+    }
+
+
+def parse_status(data: object, asked: str) -> ClusterStatus:
+    """The rows of `/cluster/status`. Raises `ClusterFailed` if they are inconsistent."""
+    whole: list[ClusterRow] = []
+    nodes: list[NodeStatus] = []
+    for row in rows(data, asked):
+        match row.get("type"):
+            case "cluster":
+                whole.append(parse(ClusterRow, row, asked))
+            case "node":
+                nodes.append(parse(NodeStatus, row, asked))
+            case other:
+                raise unexpected(asked, f"a row of type {other!r}")
+    if not nodes or len(whole) > 1:
+        raise unexpected(asked, f"{len(nodes)} nodes in {len(whole)} clusters")
+    if not whole:  # a standalone node always has quorum
+        return ClusterStatus(name=None, quorate=True, version=0, nodes=tuple(nodes))
+    [cluster] = whole
+    return ClusterStatus(
+        name=cluster.name, quorate=cluster.quorate, version=cluster.version, nodes=tuple(nodes)
+    )

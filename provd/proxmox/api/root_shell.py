@@ -1,0 +1,106 @@
+"""Runs commands that have no API call, in the shell of a member's web interface.
+
+The shell needs only root's password, and works without quorum. pve-manager 9.1 opens it (`termproxy`), and
+termproxy 1.1 defines the messages: `0:LENGTH:DATA` is typed into the terminal.
+"""
+
+import gzip
+import re
+from base64 import b64decode, encodebytes
+from contextlib import suppress
+from importlib.resources import files
+from urllib.parse import urlencode
+
+import trio
+
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.responses import read_response, unexpected
+from provd.proxmox.ssh.shell import shell
+from provd.system.http_client import HTTPError, describe_failure
+from provd.system.ssh import Completed
+from provd.system.websocket import WebSocket, open_websocket
+
+SECONDS = 15.0
+READ_SECONDS = 90.0
+AGAIN_SECONDS = 0.5
+ATTEMPTS = 6
+"""login(1) hangs up its terminal for a moment. On a busy member, termproxy can take that for the end."""
+
+_END = re.compile(r"provd-exit-([0-9]+)")
+_GREETING = "unset HISTFILE; echo provd-ready-$$"
+_READY = re.compile(r"provd-ready-[0-9]")
+_CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
+"""What a terminal does not show."""
+_PACKED = files(__package__).joinpath("packed.sh").read_text()
+
+
+async def read_as_root(member: Member, command: str) -> Completed:
+    """For a long or slow command. Returns all its output, and its errors. Raises `ClusterFailed`."""
+    packed = encodebytes(gzip.compress(command.encode())).decode()
+    done = await run_as_root(member, shell(_PACKED, packed), READ_SECONDS)
+    try:
+        stdout, stderr = (b64decode(one, validate=True) for one in done.stdout.split(","))
+    except ValueError as exc:
+        raise ClusterFailed(f"the shell of {member.name} gave an unreadable answer") from exc
+    return Completed(
+        exit_status=done.exit_status,
+        stdout=stdout.decode(errors="replace"),
+        stderr=stderr.decode(errors="replace"),
+    )
+
+
+async def run_as_root(member: Member, command: str, seconds: float | None = None) -> Completed:
+    """Run `command`, perhaps several times. Returns its last line. Raises `ClusterFailed`."""
+    for _ in range(ATTEMPTS - 1):
+        with suppress(HTTPError):
+            return await _run_once(member, command, seconds or SECONDS)
+    try:
+        return await _run_once(member, command, seconds or SECONDS)
+    except HTTPError as exc:
+        raise ClusterFailed(f"the shell of {member.name} failed: {describe_failure(exc)}") from exc
+
+
+async def _run_once(member: Member, command: str, seconds: float) -> Completed:
+    """Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`."""
+    path = f"/nodes/{member.node_name}"
+    asked = f"{member.name}{path}/termproxy"
+    match read_response(await member.send("POST", f"{path}/termproxy"), asked):
+        case {"user": str(user), "ticket": str(ticket), "port": int() | str() as port}:
+            query = urlencode({"port": port, "vncticket": ticket})
+        case _:
+            raise unexpected(asked, "no ticket for a terminal")
+    url = f"https://{member.name}/api2/json{path}/vncwebsocket?{query}"
+    try:
+        with trio.fail_after(seconds):
+            async with open_websocket(member.client, url, member.headers) as terminal:
+                await terminal.send(f"{user}:{ticket}\n".encode())
+                await _await_shell(terminal)
+                return await _run_in(terminal, command)
+    except trio.TooSlowError as exc:
+        raise ClusterFailed(f"the shell of {member.name} did not respond within {seconds:.0f} s") from exc
+
+
+async def _await_shell(terminal: WebSocket) -> None:
+    """login(1) discards what the terminal holds. The shell would run the rest of a long command."""
+    output = ""
+    while True:
+        await _type(terminal, _GREETING)
+        with trio.move_on_after(AGAIN_SECONDS):
+            while not _READY.search(output):
+                output += (await terminal.receive()).decode(errors="replace")
+            return
+
+
+async def _run_in(terminal: WebSocket, command: str) -> Completed:
+    output = ""
+    await _type(terminal, f"echo; {command}; echo provd-exit-$?")
+    while (end := _END.search(output)) is None:
+        output += (await terminal.receive()).decode(errors="replace")
+    *_, last, _ = ["", *_CONTROLS.sub("", output[: end.start()]).split("\n")]
+    return Completed(exit_status=int(end[1]), stdout=last, stderr="")
+
+
+async def _type(terminal: WebSocket, line: str) -> None:
+    keys = f"{line}\n".encode()
+    await terminal.send(b"0:%d:%s" % (len(keys), keys))

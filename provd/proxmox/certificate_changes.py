@@ -1,0 +1,91 @@
+"""Explains and reports that a member serves another certificate than the known one."""
+
+from collections.abc import Iterable
+from datetime import datetime, timedelta
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed
+from provd.domain.lifecycle import ANSWERED
+from provd.proxmox.access import ClusterAccess
+from provd.proxmox.api.client import CertificateChanged, Member
+from provd.proxmox.known_nodes import Candidate, KnownMembers
+from provd.store import hosts
+from provd.store.database import Db, Store, now
+from provd.store.host_changes import Fleet
+
+WARN_AGAIN = timedelta(days=1)
+
+RELOADS_FOR = timedelta(minutes=1)
+"""How long after a join some workers of pveproxy may still serve the certificate from before it. 5 s were
+measured."""
+
+
+class CertificateChanges:
+    def __init__(self, access: ClusterAccess, known: KnownMembers, store: Store, fleet: Fleet) -> None:
+        self._access = access
+        self._known = known
+        self._store = store
+        self._fleet = fleet
+        self._warned: dict[tuple[str, str], datetime] = {}
+        """When provd last warned about a certificate at an address."""
+        self._joined: dict[str, datetime] = {}
+        """When the member at an address joined."""
+
+    def has_joined(self, address: str) -> None:
+        """Do not warn if the new member at `address` still serves its former certificate."""
+        self._joined[address] = now()
+
+    def explain(self, candidate: Candidate, exc: CertificateChanged) -> ClusterFailed:
+        if not candidate.configured:
+            return exc
+        if self._access.created is None:
+            return _outdated(str(candidate), exc)
+        return ClusterFailed(
+            f"{exc}. If Proxmox VE was installed there again, stay connected and replace that node. If only "
+            "the certificate is new and no other node confirms it, disconnect and connect the cluster again"
+        )
+
+    async def warn(self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: Member) -> None:
+        """Report changed certificates, each once per day."""
+        confirmed = {(one.address, one.fingerprint) for one in self._known.remembered()}
+        for candidate, exc in changed:
+            key = (candidate.address, exc.actual)
+            if candidate.configured and key in confirmed and self._access.created is not None:
+                continue  # `KnownMembers` has stored it
+            joined = self._joined.get(candidate.address)
+            is_new = joined is not None and now() - joined < RELOADS_FOR
+            if key not in confirmed and (is_new or candidate.address in self._store.read(being_installed)):
+                continue
+            if now() - self._warned.get(key, datetime.min.replace(tzinfo=now().tzinfo)) < WARN_AGAIN:
+                continue
+            self._warned[key] = now()
+            if candidate.configured and key in confirmed:
+                message = (
+                    f"{candidate} has a new certificate, which the cluster confirms. provd now "
+                    f"accepts {exc.actual}"
+                )
+            else:
+                reason = self.explain(candidate, exc)
+                message = f"{reason}; using {served_by.node_name} instead"
+            await self._fleet.note(
+                NewActivity(
+                    event=Event.CLUSTER_CERTIFICATE_CHANGED,
+                    message=message,
+                    level=Level.INFO if candidate.configured and key in confirmed else Level.WARNING,
+                )
+            )
+
+
+def _outdated(member: str, exc: CertificateChanged) -> ClusterFailed:
+    return ClusterFailed(
+        f"the certificate of {member} does not match proxmox.join_fingerprint: expected {exc.expected}, but "
+        f"it has {exc.actual}. If it was renewed, compare it with the output of `pvenode cert info` on that "
+        "node, then update proxmox.join_fingerprint"
+    )
+
+
+def being_installed(db: Db) -> set[str]:
+    """The addresses of hosts whose new system has a certificate of its own until it has joined."""
+    installed = [one for one in hosts.everyone(db) if one.state in ANSWERED]
+    static = (one.options.address.cidr.ip for one in installed if one.options.address is not None)
+    return {str(address) for address in (*static, *(one.ip for one in installed)) if address is not None}

@@ -1,0 +1,1 @@
+"""How a member leaves the cluster, and how the rest of it is cleaned up."""

@@ -1,0 +1,34 @@
+"""Removes a node from HA groups (pve-ha-manager 4.0) and rules (5.0)."""
+
+from collections.abc import Awaitable, Callable
+
+from provd.domain.cluster.cluster import HaRule
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.responses import read_response
+from provd.proxmox.ssh.shell import shell
+
+
+async def forget_node(
+    member: Member, rule: HaRule, node: str, run: Callable[[str], Awaitable[object]] | None
+) -> str:
+    """Remove `node` from the rule, or delete a rule without other nodes. Returns a description.
+
+    `run` runs a command on a member. Without it, the API is used, which needs the privilege Sys.Console.
+    """
+    path = f"/cluster/ha/{rule.kind}s/{rule.id}"
+    left = rule.written_without(node)
+    form = {"nodes": left} | ({"type": "node-affinity"} if rule.kind == "rule" else {})
+    try:
+        if run is None:
+            response = await member.send("PUT", path, form) if left else await member.send("DELETE", path)
+            read_response(response, f"{member.name}{path}")
+        elif left:
+            options = (word for key, value in form.items() for word in (f"--{key}", value))
+            await run(shell('pvesh set "$@"', path, *options))
+        else:
+            await run(shell('pvesh delete "$1"', path))
+    except ClusterFailed as exc:
+        raise ClusterFailed(f"the HA {rule.kind} {rule.id} still names {node}: {exc}") from exc
+    done = "no longer names it" if left else "was removed, because it named no other node"
+    return f"the HA {rule.kind} {rule.id} (nodes: {rule.written}) {done}"

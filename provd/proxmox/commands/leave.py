@@ -1,0 +1,252 @@
+"""Shell commands for a node that leaves its cluster: on the node itself, and on another member.
+
+This module only builds the commands, following `pvecm.adoc` in pve-docs (9.1). All of them can be repeated.
+PROVD_ROOT is a prefix for paths, so that tests can run them in a directory.
+"""
+
+import re
+from collections.abc import Iterable
+
+from provd.domain.cluster.cluster import Guest, program_of
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
+
+_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?", re.ASCII)
+
+# --- on the node that leaves -----------------------------------------------------------------------
+
+# Only the missing key prevents the old system from rejoining at its next boot: pmxcfs restores corosync.conf,
+# and pve-cluster starts corosync even if that is disabled. pve-cluster must stay enabled, because /etc/pve
+# has the SSH keys for this host.
+_DISARM = """\
+key="${PROVD_ROOT:-}/etc/corosync/authkey"
+systemctl disable --now pve-ha-lrm pve-ha-crm
+[ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd"
+"""
+
+# systemd stops corosync-qdevice with corosync, but does not start it again.
+_ARM = """\
+key="${PROVD_ROOT:-}/etc/corosync/authkey"
+[ -e "$key.disarmed-by-provd" ] || exit 0
+[ -e "$key" ] || cp -p "$key.disarmed-by-provd" "$key" || exit 1
+systemctl start corosync && systemctl enable --now pve-ha-crm pve-ha-lrm || exit
+! has_qdevice || systemctl start corosync-qdevice || exit
+rm "$key.disarmed-by-provd"
+"""
+
+# The exit status must arrive before the network goes down.
+_RESTART = """\
+nohup sh -c 'sleep 1; systemctl '"$1" >/dev/null 2>&1 </dev/null &
+"""
+
+# Choose the network for the next boot only, as firmware lists it for this NIC:
+#     Boot0003* UEFI: PXE IPv4 Intel(R) I226-LM  PciRoot(0x0)/…/MAC(1c697aaabbcc,0)/IPv4(0.0.0.0,0,…)
+# An entry with a URI is for HTTP boot. With BIOS there is no efibootmgr, and the boot order must be right.
+_NETWORK_ENTRY = """\
+entry=$(efibootmgr -v 2>/dev/null | grep -i "/MAC($2," | grep -i "/IPv4(" | grep -v "/Uri(" |
+    sed -n 's/^Boot\\([0-9A-Fa-f]\\{4\\}\\).*/\\1/p' | head -n 1)
+"""
+_BOOT_FROM_NETWORK = _NETWORK_ENTRY + '[ -z "$entry" ] || efibootmgr -q -n "$entry"\n'
+
+# provd may lose the connection meanwhile, above all if it runs in this guest. So nothing is printed before
+# the end, since a program that writes to a closed connection dies, and another attempt waits for this one.
+# For services of HA, `qm migrate` and `pct migrate` only send a request to HA.
+_MIGRATE = """\
+program="$1" kind="$2" vmid="$3" node="$4" target="$5" timeout="$6" shares="$7"
+shift 7
+edit_shares() {
+    [ -n "$shares" ] || return 0
+    conf="$(ls "${PROVD_ROOT:-}/etc/pve/nodes"/*/lxc/"$vmid.conf")" &&
+        sed -E '/^[[]/,$b;'"/^($shares):/$1" "$conf" >"$conf.provd-new" && mv -f "$conf.provd-new" "$conf"
+}
+start() {
+    pvesh create "/nodes/$1/$kind/$vmid/status/start"
+    pvesh get "/nodes/$1/$kind/$vmid/status/current" --output-format json | grep -q '"status":"running"'
+}
+migrate() {
+    ls "${PROVD_ROOT:-}/etc/pve/nodes/$node"/*/"$vmid.conf" >/dev/null || return 0
+    if [ "$("$program" status "$vmid")" = "status: stopped" ]; then
+        [ "$kind" = lxc ] || set -- "$@" --force 1
+        "$program" migrate "$vmid" "$target" "$@"
+    elif [ -z "$timeout" ]; then
+        "$program" migrate "$vmid" "$target" --online 1 --with-local-disks 1 "$@"
+    else
+        "$program" shutdown "$vmid" --timeout "$timeout" || return 3
+        if "$program" migrate "$vmid" "$target" "$@"; then
+            start "$target" && return
+            pvesh create "/nodes/$target/$kind/$vmid/migrate" --target "$node" >/dev/null 2>&1
+            echo "ERROR: it does not start on $target"
+        fi
+        start "$node" >/dev/null 2>&1 || echo "ERROR: it does not run any more"
+        return 1
+    fi
+}
+exec 9>"${PROVD_ROOT:-}/var/lock/provd-guest-$vmid"
+flock 9
+said="$({ edit_shares '{/,shared=/!s/$/,shared=1/;}' && migrate "$@"; } 2>&1 9>&-)"
+status=$?
+edit_shares 's/,shared=1//' 2>/dev/null || status=1 said="$said
+ERROR: its bind mounts may still have shared=1"
+echo "$said"
+exit "$status"
+"""
+
+# --- on another member ---------------------------------------------------------------------------
+
+# Exit status 3: the directory has configurations of guests, which only the operator may delete.
+# Without lrm_status, HA forgets that the node is in maintenance, and sends it services as soon as it joins.
+_TIDY = """\
+r="${PROVD_ROOT:-}"
+name="$1" keep="$3"
+copy="/var/lib/pve-cluster/backup/provd-$name-$2.tar.gz"
+nodes="$r/etc/pve/nodes"
+keys="$r/etc/pve/priv/authorized_keys"
+umask 077
+[ -d "$nodes/$name" ] || grep -qs " root@$name\\$" "$keys" || exit 0
+if [ ! -e "$r$copy" ]; then
+    mkdir -p "$r/var/lib/pve-cluster/backup"
+    set -- priv/authorized_keys
+    [ -d "$nodes/$name" ] && set -- "nodes/$name" "$@"
+    tar -C "$r/etc/pve" -czf "$r$copy.new" "$@" && mv -f "$r$copy.new" "$r$copy" || exit 1
+fi
+status=0
+if [ -d "$nodes/$name" ]; then
+    grep -qs '"mode":"maintenance"' "$nodes/$name/lrm_status" || rm -f "$nodes/$name/lrm_status"
+    files="$(for d in "$nodes/$name/lxc" "$nodes/$name/qemu-server"; do
+        [ ! -e "$d" ] || ls "$d" || exit
+    done)" || exit 1
+    guests="$(echo "$files" | sed -n 's/\\.conf$//p')"
+    if [ -n "$guests" ]; then
+        echo "guests" $guests
+        status=3
+    elif [ -n "$keep" ] && ls "$nodes/$name" | grep -qE '^(host.fw|config|pveproxy-ssl.pem|lrm_status)$'; then
+        find "$nodes/$name" -mindepth 1 -maxdepth 1 ! -name host.fw ! -name config ! -name 'pveproxy-ssl.*' \\
+            ! -name lrm_status -exec rm -rf {} + || exit 1
+    else
+        rm -rf "$nodes/$name" || exit 1
+    fi
+fi
+if grep -qs " root@$name\\$" "$keys"; then
+    grep -v " root@$name\\$" "$keys" >"$keys.provd-new"
+    [ "$?" -le 1 ] && mv -f "$keys.provd-new" "$keys" || exit 1
+fi
+echo "copy $copy"
+exit "$status"
+"""
+
+_MAINTENANCE = """\
+ha-manager crm-command node-maintenance "$2" "$1"
+"""
+
+# Until the master has dropped the service, its node would start it again.
+_IGNORE = """\
+ha-manager set "$1" --state ignored || exit
+for _ in $(seq 30); do
+    grep -qsF "\\"$1\\"" "${PROVD_ROOT:-}/etc/pve/ha/manager_status" || break
+    sleep 1
+done
+"""
+
+NOT_RESTARTED = "it does not run any more"
+"""In the output of `migrate_command`: the guest was shut down, and starts nowhere."""
+
+STILL_RUNS = 3
+"""Exit status of `migrate_command`: the guest did not shut down."""
+
+GUESTS_THERE = 3
+"""Exit status of `tidy_command`: everything except the node's directory was removed."""
+
+
+def disarm_command() -> str:
+    """Prevent the node's HA services and corosync from starting again. corosync runs until it is stopped."""
+    return shell(_DISARM)
+
+
+def arm_command() -> str:
+    """Undo `disarm_command`."""
+    return shell(FUNCTIONS + _ARM)
+
+
+def stop_corosync_command() -> str:
+    return shell("systemctl stop corosync")
+
+
+def migrate_command(
+    guest: Guest,
+    target: str,
+    *,
+    shutdown: float | None,
+    storages: Iterable[tuple[str, str]] = (),
+    shares: Iterable[str] = (),
+) -> str:
+    """On the guest's node: migrate it, and wait for the end.
+
+    `shutdown`: if it runs, it may take so many seconds to shut down, and starts again afterwards, if need be
+    on its old node. It is never stopped hard. None: it moves live.
+    `storages`: local storages, each with the one that gets its volumes.
+    `shares`: the keys of bind mounts that the target has too. They are marked as shared only meanwhile.
+    """
+    program = program_of(guest.kind)
+    timeout = "" if shutdown is None else str(round(shutdown))
+    vmid = str(guest.vmid)
+    pairs = ",".join(map(":".join, storages))
+    options = ["--target-storage" if guest.kind == "lxc" else "--targetstorage", pairs] if pairs else []
+    nodes = _name(guest.node), _name(target)
+    return shell(_MIGRATE, program, guest.kind, vmid, *nodes, timeout, "|".join(shares), *options)
+
+
+def boot_entry_command(mac: Mac) -> str:
+    """Succeeds if UEFI has the entry that `restart_command` selects."""
+    return shell(_NETWORK_ENTRY + '[ -n "$entry" ]', "", mac.text.replace(":", ""))
+
+
+def restart_command(mac: Mac) -> str:
+    """Restart the machine after a moment, to boot from the network with the NIC `mac`."""
+    return shell(_BOOT_FROM_NETWORK + _RESTART, "reboot", mac.text.replace(":", ""))
+
+
+def power_off_command() -> str:
+    """Power the machine off after a moment."""
+    return shell(_RESTART, "poweroff")
+
+
+def tidy_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
+    """Back up and remove the files of a removed node: its directory in /etc/pve/nodes and its root's key.
+
+    Prints `copy PATH` and `guests VMID…`. `stamp` is part of the backup's name; an existing one is kept.
+    Raises `Invalid`.
+    """
+    return shell(_TIDY, _name(node), _name(stamp), "keep" if keep_settings else "")
+
+
+def maintenance_command(node: str, *, on: bool) -> str:
+    """Enable or disable HA maintenance mode (pve-ha-manager 3.6), which moves all services away from the
+    node."""
+    return shell(_MAINTENANCE, _name(node), "enable" if on else "disable")
+
+
+def ignore_command(sid: str) -> str:
+    """HA then neither moves nor restarts the service."""
+    return shell(_IGNORE, sid)
+
+
+def manage_command(sid: str, *, started: bool) -> str:
+    return shell('ha-manager set "$1" --state "$2"', sid, "started" if started else "stopped")
+
+
+def delnode_command(node: str) -> str:
+    return shell('LC_ALL=C pvecm delnode "$1"', _name(node))
+
+
+def expected_command(votes: int) -> str:
+    """Lower the expected votes until the next change of corosync.conf. Unsafe while other members may be
+    running."""
+    return shell('LC_ALL=C pvecm expected "$1"', str(votes))
+
+
+def _name(text: str) -> str:
+    if _NAME.fullmatch(text) is None:
+        raise Invalid(f"{text[:70]!r} is not the name of a node")
+    return text

@@ -1,0 +1,108 @@
+"""What every step of an operation needs: the operation, its host, and the password of the cluster."""
+
+from collections.abc import Sequence
+
+from attrs import field, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.config_backup import Membership, Snapshot
+from provd.domain.errors import Incomplete
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
+from provd.domain.text.secrets import Secret
+from provd.store import activity
+from provd.store.cluster import departures, safeguards
+from provd.store.host_changes import Fleet
+from provd.store.host_os import config_backup, profile_steps
+from provd.store.host_os.profile_steps import ProfileStep
+
+
+@frozen(kw_only=True)
+class OperationContext:
+    fleet: Fleet = field(repr=False)
+    operation: Operation
+    password: Secret | None = None
+    """The cluster's root password. None: provd uses its own SSH key, or does not have to log in yet."""
+    node: str = field(init=False)
+    """The host's name in the cluster."""
+
+    @node.default
+    def _node(self) -> str:
+        operation = self.operation
+        return self.fleet.store.read(
+            lambda db: departures.name_in_cluster(db, operation.id, operation.hostname)
+        )
+
+    @property
+    def host(self) -> Host:
+        """As it is now."""
+        return self.fleet.host(self.operation.host_id)
+
+    @property
+    def host_id(self) -> HostId:
+        assert self.operation.host_id is not None, "a host with an operation is not removed"
+        return self.operation.host_id
+
+    @property
+    def snapshot(self) -> Snapshot | None:
+        """The one to restore: the pinned one. An operation that installs nothing can also use the latest."""
+        pinned = self.fleet.store.read(lambda db: config_backup.pinned(db, self.host_id))
+        if pinned is None and self.operation.kind in (Kind.PROFILE, Kind.REPAIR):
+            return self.fleet.store.read(lambda db: config_backup.latest(db, self.host_id))
+        return pinned
+
+    @property
+    def membership(self) -> Membership:
+        """The entry that the host had in the cluster, also before failed attempts."""
+        snapshot = self.snapshot
+        return snapshot.facts.membership if snapshot is not None else Membership()
+
+    @property
+    def departure(self) -> Departure | None:
+        """The host's former cluster membership, and how far it has left it now. None: it was no member."""
+        return self.fleet.store.read(lambda db: departures.of(db, self.operation.id))
+
+    @property
+    def must_leave(self) -> bool:
+        """Whether the host is still a cluster member that this operation removes."""
+        departure = self.departure
+        return departure is not None and departure.stage is not Stage.LEFT
+
+    @property
+    def has_left(self) -> bool:
+        return self.departure is not None and not self.must_leave
+
+    @property
+    def was_paused(self) -> bool:
+        """Then its record may lack what has happened since. Before 0.7.0, a restore logged no pause."""
+        events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
+        is_logged = self.fleet.store.read(lambda db: activity.has_in(db, self.operation.id, events))
+        return is_logged or bool(self.operation.paused)
+
+    @property
+    def safeguards(self) -> Safeguards:
+        return self.fleet.store.read(lambda db: safeguards.of(db, self.operation.id))
+
+    @property
+    def profile_steps(self) -> Sequence[ProfileStep]:
+        """The steps of the host's profile that this operation has planned or taken."""
+        return self.fleet.store.read(lambda db: profile_steps.of(db, self.operation.id))
+
+    def activity(self, event: Event, message: str, level: Level = Level.INFO) -> NewActivity:
+        """A line for the operation's activity log."""
+        return NewActivity(
+            event=event,
+            message=message,
+            level=level,
+            host_id=self.operation.host_id,
+            operation_id=self.operation.id,
+        )
+
+    def incomplete(self, event: Event, message: str) -> Incomplete:
+        """Log a warning, and return the error for a step that the operation can do without."""
+        self.fleet.note_soon(self.activity(event, message, Level.WARNING))
+        return Incomplete(message)
+
+    async def report(self, event: Event, message: str, level: Level = Level.INFO) -> None:
+        """Write a line to the operation's activity log."""
+        await self.fleet.note(self.activity(event, message, level))

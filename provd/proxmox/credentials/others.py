@@ -1,0 +1,68 @@
+"""Finds and removes what another provd has in the cluster: its user, its tokens and its SSH key."""
+
+import re
+from collections.abc import Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.credentials import commands
+from provd.proxmox.credentials.files import ClusterCredentials
+from provd.proxmox.ssh.key_removal import remove_key_command
+from provd.system.ssh import Session
+
+_USER = r"provd(?:-[0-9a-f]{8})?@pve"
+_KEY = re.compile(
+    rf"ssh-ed25519 ([A-Za-z0-9+/]{{68}}) (provd|provd for [\w-]+|provd in container \d+|{_USER})$",
+    re.MULTILINE,
+)
+"""With the comments that provd, its script for a container and its manual use."""
+
+
+@frozen(kw_only=True)
+class Others:
+    users: Sequence[str]
+    tokens: Sequence[str]
+    """Of users that stay."""
+    keys: Mapping[str, str]
+    """The comment of each, by its Base64."""
+
+    @property
+    def names(self) -> list[str]:
+        return [
+            *(f"the user {one}" for one in self.users),
+            *(f"the API token {one}" for one in self.tokens),
+            *(f'the SSH key "{one}"' for one in self.keys.values()),
+        ]
+
+
+async def find_others(session: Session, own: ClusterCredentials) -> Others:
+    """Raises `OutsideFailed`."""
+    user, stem = (own.token.user, own.token.stem) if own.token else ("", "")
+    done = await session.run(commands.list_access_command(user))
+    if done.exit_status != 0:
+        raise ClusterFailed(f"{session.peer} could not list users and keys: {done.last_lines}")
+    users = re.findall(rf'"userid": *"({_USER})"', done.stdout)
+    if user in users and "unread tokens" in done.stdout.splitlines():
+        raise ClusterFailed(f"{session.peer} could not list the tokens of {user}")
+    # Each provd in a container has a token of the same user.
+    ids = re.findall(r"^token (\S+)$", done.stdout, re.MULTILINE) if re.fullmatch(_USER, user) else []
+    return Others(
+        users=[one for one in users if one != user],
+        tokens=[f"{user}!{one}" for one in ids if one != stem and not one.startswith(f"{stem}-")],
+        keys={body: name for body, name in _KEY.findall(done.stdout) if not own.key or body != own.key.body},
+    )
+
+
+async def remove_others(session: Session, others: Others, own: ClusterCredentials) -> None:
+    """Returns when the cluster lists no other provd. Raises `OutsideFailed`."""
+    errors = [
+        (await session.run(command)).last_lines
+        for command in (
+            *map(commands.remove_token_command, others.tokens),
+            *map(commands.remove_user_command, others.users),
+            *map(remove_key_command, others.keys),
+        )
+    ]
+    if left := (await find_others(session, own)).names:
+        raise ClusterFailed(f"the cluster still has {', '.join(left)}", evidence=filter(None, errors))

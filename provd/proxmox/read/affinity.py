@@ -1,0 +1,101 @@
+"""Where HA may put its services: by groups (pve-ha-manager 4.0) or by rules (5.0)."""
+
+from collections.abc import Mapping, Sequence
+
+from attrs import evolve, field, frozen
+
+from provd.domain.guests.migration import Affinity
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.responses import parse, rows, unexpected
+from provd.proxmox.read.survey import read_rule_replies
+
+
+@frozen(kw_only=True)
+class StatusRow:
+    """A row of `/cluster/ha/status/current`. Only services have a `sid`."""
+
+    sid: str = ""
+    node: str = ""
+    state: str = ""
+    group: str = ""
+    failback: bool = True
+
+
+@frozen(kw_only=True)
+class RuleRow:
+    """A row of `/cluster/ha/rules` or `/cluster/ha/groups`."""
+
+    group: str = ""
+    resources: str = ""
+    nodes: str = ""
+    affinity: str = ""
+    strict: bool = False
+    restricted: bool = False
+    nofailback: bool = False
+    disable: bool = False
+
+
+@frozen
+class _Service:
+    maintenance_node: str = ""
+
+
+@frozen
+class _Manager:
+    service_status: Mapping[str, _Service] = field(factory=dict)
+
+
+@frozen
+class _ManagerStatus:
+    manager_status: _Manager = _Manager()
+
+
+async def read_displaced(member: Member, node: str) -> frozenset[int]:
+    """The guests that HA moves back when the maintenance of `node` ends. Raises `ClusterFailed`."""
+    path = "/cluster/ha/status/manager_status"
+    manager = parse(_ManagerStatus, await member.get(path), f"{member.name}{path}").manager_status
+    return frozenset(_vmid(sid) for sid, it in manager.service_status.items() if it.maintenance_node == node)
+
+
+async def read_affinities(member: Member) -> Mapping[int, Affinity]:
+    """Raises `ClusterFailed`."""
+    asked = f"{member.name}/cluster/ha"
+    status = rows(await member.get("/cluster/ha/status/current"), asked)
+    rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
+    try:
+        return affinities(
+            [parse(StatusRow, row, asked) for row in status], [parse(RuleRow, row, asked) for row in rules]
+        )
+    except ValueError as exc:
+        raise unexpected(asked, f"unreadable rules: {exc}") from exc
+
+
+def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping[int, Affinity]:
+    """Raises `ValueError`."""
+    managed = {_vmid(row.sid): row for row in status if row.sid and row.state != "ignored"}
+    found = {vmid: Affinity(node=row.node, failback=row.failback) for vmid, row in managed.items()}
+    for rule in (one for one in rules if not one.disable):
+        named = {_vmid(sid) for sid in rule.resources.split(",") if sid}
+        named |= {vmid for vmid, row in managed.items() if rule.group and row.group == rule.group}
+        for vmid in named & found.keys():
+            found[vmid] = _with_rule(found[vmid], rule, named - {vmid})
+    return found
+
+
+def _with_rule(affinity: Affinity, rule: RuleRow, others: set[int]) -> Affinity:
+    if rule.group:
+        affinity = evolve(affinity, failback=not rule.nofailback)
+    if rule.nodes:
+        if rule.affinity == "negative":
+            avoided = frozenset(entry.strip().partition(":")[0] for entry in rule.nodes.split(","))
+            return evolve(affinity, avoided=avoided, strict=rule.strict)
+        entries = (entry.strip().partition(":") for entry in rule.nodes.split(","))
+        priorities = {name: int(priority or 0) for name, _, priority in entries}
+        return evolve(affinity, priorities=priorities, strict=rule.strict or rule.restricted)
+    if rule.affinity == "negative":
+        return evolve(affinity, apart=affinity.apart | others)
+    return evolve(affinity, together=affinity.together | others)
+
+
+def _vmid(sid: str) -> int:
+    return int(sid.rpartition(":")[2])

@@ -1,0 +1,55 @@
+"""Reads the backup jobs. They explain why a backup is missing, and never count as one."""
+
+import re
+from collections.abc import Mapping, Sequence
+
+from attrs import frozen
+
+from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.read.migrations import Answers, migrations_command
+
+_JOBS = "/cluster/backup"
+
+
+@frozen(kw_only=True)
+class BackupJob:
+    id: str
+    enabled: bool = True
+    storage: str = ""
+    node: str = ""
+    all: bool = False
+    vmid: str = ""
+    exclude: str = ""
+    exclude_path: tuple[str, ...] = ()
+    pool: str = ""
+
+
+@frozen
+class _Resource:
+    vmid: int = 0
+    pool: str = ""
+
+
+@frozen
+class BackupJobs:
+    jobs: Sequence[BackupJob]
+    pools: Mapping[int, str]
+
+    def of(self, vmid: int) -> list[BackupJob]:
+        """Also those that are disabled, or run on another node."""
+
+        def selects(job: BackupJob) -> bool:
+            if job.pool:
+                return job.pool == self.pools.get(vmid)
+            if job.vmid:
+                return str(vmid) in re.findall(r"\d+", job.vmid)
+            return (job.all or bool(job.exclude)) and str(vmid) not in re.findall(r"\d+", job.exclude)
+
+        return list(filter(selects, self.jobs))
+
+
+async def read_jobs(run: Run) -> BackupJobs:
+    """Raises `ClusterFailed`."""
+    answers = Answers(await output_of(run, migrations_command("", (), [_JOBS])), "the cluster")
+    pools = {one.vmid: one.pool for one in answers.table(_Resource, "/cluster/resources")}
+    return BackupJobs(answers.table(BackupJob, _JOBS), pools)

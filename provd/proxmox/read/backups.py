@@ -1,0 +1,172 @@
+"""Lists the backups of guests, and reads from each one whose it is and which volumes it has."""
+
+import json
+import re
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from datetime import UTC, datetime
+from importlib.resources import files
+
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.guest_config import GuestConfig, is_true
+from provd.proxmox.read.guests import CONTENT, Run, StoredGuest, output_of
+from provd.proxmox.read.migrations import GET_ALL, Answers
+from provd.proxmox.ssh.shell import shell
+
+_LIST = CONTENT + files(__package__).joinpath("backups.sh").read_text()
+_CONFIG = """\
+node="$(hostname | cut -d . -f 1)"
+timeout 40 pvesh get "/nodes/$node/vzdump/extractconfig" --volume "$1" --output-format json
+"""
+_NEXT_ID = """\
+file="${PROVD_ROOT:-}/etc/pve/datacenter.cfg"
+[ ! -e "$file" ] || sed -n 's/^next-id: *//p' "$file"
+"""
+_NAME = re.compile(r"[^:]+:backup/(?:vzdump-(qemu|lxc)-([0-9]{1,9})-|(vm|ct)/([0-9]{1,9})/)")
+
+
+@frozen(kw_only=True)
+class ListedBackup:
+    volume: str
+    kind: str
+    vmid: int
+    at: datetime
+    defect: str
+    size: int = 0
+    is_final: bool = False
+    """provd has made it before an installation, without the volumes that were not erased."""
+    node: str = ""
+    """The member on whose own storage it is. Empty: its storage is shared."""
+
+    @property
+    def storage(self) -> str:
+        return self.volume.partition(":")[0]
+
+    @property
+    def place(self) -> tuple[str, str]:
+        return self.storage, self.node
+
+
+@frozen
+class BackupContent:
+    config: GuestConfig
+    holds: frozenset[str]
+    """The keys of the volumes whose data it has."""
+    at: datetime | None = None
+
+
+async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequence[ListedBackup]:
+    """All functions raise `ClusterFailed`."""
+    output = await output_of(run, shell(_LIST, storage, *map(str, vmids)))
+    return [
+        ListedBackup(
+            volume=volume,
+            kind="qemu" if (name[1] or name[3]) in ("qemu", "vm") else "lxc",
+            vmid=int(name[2] or name[4]),
+            at=datetime.fromtimestamp(int(seconds or 0), UTC),
+            defect=_defect(size, state) if seconds else "its time is unknown",
+            size=int(size) if re.fullmatch("[0-9]{1,18}", size) else 0,
+            is_final=bool(final),
+        )
+        for final, seconds, size, state, volume in re.findall(
+            r"(?m)^(final )?([0-9]{0,10})\t(.*)\t(.*)\t(.*)$", output
+        )
+        if (name := _NAME.match(volume))
+    ]
+
+
+def _defect(size: str, state: str) -> str:
+    """A backup server lists an unfinished backup with the size 1 (pve-storage, PBSPlugin.pm)."""
+    if state not in ("", "ok"):
+        return "its verification has failed"
+    return "it is empty or unfinished" if size in ("0", "1") else ""
+
+
+async def read_content(run: Run, backup: ListedBackup) -> BackupContent:
+    return _content(backup, await output_of(run, shell(_CONFIG, backup.volume)))
+
+
+async def read_contents(
+    run: Run, node: str, listed: Collection[ListedBackup]
+) -> Mapping[ListedBackup, BackupContent]:
+    """With one command on `node`. For each one that is missing, `read_content` tells why."""
+    paths = {one: f"/nodes/{node}/vzdump/extractconfig?volume={one.volume}" for one in listed}
+    answers = Answers(await output_of(run, shell('timeout 40 perl -e "$@"', GET_ALL, *paths.values())), node)
+    found = {}
+    for one, path in paths.items():
+        with suppress(ClusterFailed):
+            found[one] = _content(one, answers.text(path))
+    return found
+
+
+def _content(backup: ListedBackup, answer: str) -> BackupContent:
+    try:
+        text = json.loads(answer)
+    except ValueError:
+        text = None
+    if not isinstance(text, str):
+        raise ClusterFailed("its configuration is not valid")
+    config = GuestConfig.parse("\t".join(line for line in text.splitlines() if not line.startswith("#")))
+    if backup.kind == "qemu":
+        return BackupContent(config, frozenset(re.findall(r"(?m)^#qmdump#map:(\w+):", text)), backup.at)
+    held = (one.key for one in config.volumes() if one.key == "rootfs" or (one.storage and one.backup))
+    return BackupContent(config, frozenset(held), backup.at)
+
+
+def is_foreign(content: BackupContent, guest: StoredGuest) -> bool:
+    """Whether the backup is of another guest with the same ID.
+
+    A guest gets a new uid if an older node has dropped it, or if it is restored from a backup without one
+    (pve-guest-common, GuestIdentity.pm). A VM's UUID then still proves its backups from before that time.
+    Names and MAC addresses do not, because owners give them to a new guest again.
+    """
+    saved, current = content.config, guest.config
+    if saved.has_other_uid(current):
+        registered_ms = current.options("meta").get("rtime", "")
+        is_earlier = (
+            content.at
+            and registered_ms.isdecimal()
+            and content.at.timestamp() * 1000 < int(registered_ms[:15])
+        )
+        if not (is_earlier and all(config.options("smbios1").get("uuid") for config in (saved, current))):
+            return True
+    return saved.is_of(current) is False
+
+
+def why_unfit(content: BackupContent, guest: StoredGuest, *, is_chosen: bool = False) -> str:
+    """Return why provd does not restore this backup for the guest, or an empty string.
+
+    A backup that `is_chosen` by its name may have another uid, or only the firmware settings.
+    """
+    same = content.config.is_of(guest.config)
+    if not same:
+        return "nothing shows that it is of this guest" if same is None else "it is of another guest"
+    if not is_chosen and is_foreign(content, guest):
+        return "it has another uid, so it seems to be of another guest"
+    has_enough = guest.has_system_in(content.holds) or (is_chosen and content.holds)
+    return "" if has_enough else "it has none of the guest's disks"
+
+
+async def read_id_rules(run: Run) -> Mapping[str, str]:
+    """The option `next-id` of the datacenter."""
+    text = await output_of(run, shell(_NEXT_ID))
+    return dict(part.strip().partition("=")[::2] for part in text.split(","))
+
+
+def why_id_is_refused(rules: Mapping[str, str], vmid: int) -> str:
+    """A restore that overwrites nothing counts as a new guest (pve-guest-common, GuestID.pm)."""
+    lower, upper = (rules.get(key, "") for key in ("lower", "upper"))
+    allowed = range(int(lower) if lower.isdecimal() else 100, int(upper) if upper.isdecimal() else 1_000_000)
+    if is_true(rules.get("enforce")) and (is_true(rules.get("unique")) or vmid not in allowed):
+        return "The datacenter option `next-id` refuses its ID. To restore it, turn `enforce` off there."
+    return ""
+
+
+async def read_bound_jobs(run: Run, node: str) -> tuple[str, ...]:
+    """The IDs of the enabled backup jobs that only run on `node`. Raises `ClusterFailed`."""
+    script = 'cd "${PROVD_ROOT:-}/etc/pve/nodes" && { [ ! -e ../jobs.cfg ] || cat ../jobs.cfg; }'
+    jobs = re.findall(r"(?m)^vzdump: *(\S+).*((?:\n[ \t].*)*)", await output_of(run, shell(script)))
+    lines = {name: [line.split() for line in body.splitlines()] for name, body in jobs}
+    return tuple(name for name, it in lines.items() if ["node", node] in it and ["enabled", "0"] not in it)

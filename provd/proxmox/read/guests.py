@@ -1,0 +1,268 @@
+"""Reads what the cluster has of a dead node's guests: configurations, disks and replicas."""
+
+import json
+import re
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from datetime import UTC, datetime
+from importlib.resources import files
+
+from attrs import asdict, fields_dict, frozen
+from attrs.filters import include
+
+from provd.domain.cluster.cluster import Storage, program_of
+from provd.domain.disks.file_systems import is_shared
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.responses import parse, rows, with_underscores
+from provd.proxmox.read.guest_config import GuestConfig, Volume
+from provd.proxmox.read.survey_parse import ContentDirs, StorageRow
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+Run = Callable[[str], Awaitable[Completed]]
+
+CONTENT = files(__package__).joinpath("content.sh").read_text()
+PLACEHOLDER = files(__package__).joinpath("placeholder.sh").read_text()
+
+# The guests of one node, and those with the other IDs wherever they are. Their notes can be long.
+# A migration moves a file at any moment, so a reading counts only if the list is the same afterwards.
+# During a restore by provd, the configuration that has stepped aside counts.
+_GUESTS = r"""
+cd "${PROVD_ROOT:-}/etc/pve/nodes" || exit
+node="$1"
+shift
+list() { printf '%s\n' */qemu-server/*.conf */lxc/*.conf */*/*.conf.restoring; }
+show() {
+    while read -r file; do
+        [ -e "$file" ] || continue
+        vmid="${file##*/}"
+        case " $* " in *" ${vmid%%.*} "*) ;; *) [ "${file%%/*}" = "$node" ] || continue;; esac
+        case "$file" in
+            *.restoring) is_placeholder "${file%.*}" || continue;;
+            *) [ ! -e "$file.restoring" ] || ! is_placeholder "$file" || continue;;
+        esac
+        sum="$(cksum <"$file")" && printf '%s %s ' "$file" "$sum" || return
+        awk '!/^#/ { printf "%s\t", $0 } END { print "" }' "$file" || return
+    done
+}
+for _ in $(seq 20); do
+    listed="$(list)"
+    shown="$(printf '%s\n' "$listed" | show "$@")"
+    status=$?
+    [ "$(list)" != "$listed" ] || { printf '%s\n' "$shown"; exit "$status"; }
+done
+echo "guests keep moving between the nodes" >&2
+exit 1
+"""
+
+_STORAGES = "pvesh get /storage --output-format json"
+
+_VOLUMES = r"""
+listed="$(content_of "$1")" || exit
+printf '%s\n' "$listed" | grep -oE '"volid":"[^"]+' | grep -v :backup/ || :
+"""
+
+_REPLICAS = """\
+listed="$(zfs list -H -t snapshot -o name)" || exit
+printf '%s\\n' "$listed" | grep -F @__replicate_ || :
+"""
+
+_LOGICAL_SIZES = "zfs list -Hp -t filesystem -o name,logicalreferenced"
+
+_ABSENT = files(__package__).joinpath("absent.sh").read_text()
+_DIRECTORY = files(__package__).joinpath("directory.sh").read_text()
+
+
+@frozen(kw_only=True)
+class StoredGuest:
+    vmid: int
+    kind: str
+    node: str
+    config: GuestConfig
+    checksum: str
+    is_set_aside: bool = False
+    """A restore by provd runs or was interrupted. `config` is the one from before, with a lock."""
+
+    @property
+    def name(self) -> str:
+        return one_line(self.config.settings.get("name") or self.config.settings.get("hostname", ""))
+
+    @property
+    def machine(self) -> str:
+        return one_line(self.config.settings.get("machine", ""))
+
+    @property
+    def directory(self) -> str:
+        """Of its configuration, below that of its node."""
+        return "lxc" if self.kind == "lxc" else "qemu-server"
+
+    def file_on(self, node: str) -> str:
+        return f"/etc/pve/nodes/{node}/{self.directory}/{self.vmid}.conf"
+
+    @property
+    def program(self) -> str:
+        return program_of(self.kind)
+
+    @property
+    def disks(self) -> Sequence[Volume]:
+        """Without CDs and unused disks. Proxmox VE creates a cloud-init disk again."""
+        return [one for one in self.config.volumes() if not one.key.startswith("unused") and not one.is_cdrom]
+
+    def has_system_in(self, keys: Collection[str]) -> bool:
+        """Whether a copy of these volumes is of any use. Firmware settings alone are not."""
+        if self.kind == "lxc":
+            return "rootfs" in keys
+        return any(one.key in keys for one in self.disks if not one.key.startswith(("efidisk", "tpmstate")))
+
+
+@frozen(kw_only=True)
+class StorageDefinition:
+    storage: str
+    type: str = ""
+    content: str = ""
+    shared: int = 0
+    disable: int = 0
+    sparse: int = 0
+    vgname: str = ""
+    pool: str = ""
+    path: str = ""
+    nodes: str = ""
+    server: str = ""
+    server2: str = ""
+    portal: str = ""
+    base: str = ""
+    export: str = ""
+    share: str = ""
+    datastore: str = ""
+    content_dirs: ContentDirs = ""
+    namespace: str = ""
+    encryption_key: str = ""
+    """Its fingerprint."""
+
+    def parsed(self) -> Storage:
+        return StorageRow(**asdict(self, filter=include(*fields_dict(StorageRow)))).parsed()
+
+    @property
+    def is_shared(self) -> bool:
+        return bool(self.shared) and self.type != "zfspool"
+
+    @property
+    def is_directory(self) -> bool:
+        return self.type in ("dir", "btrfs")
+
+    @property
+    def is_only_marked(self) -> bool:
+        """Whether `shared` is the word of an operator, and does not follow from the type."""
+        return self.is_directory or bool(self.vgname)
+
+    def is_on(self, node: str) -> bool:
+        return not self.nodes or node.lower() in self.nodes.lower().split(",")
+
+    def dataset_of(self, volume: str) -> str:
+        """Return the ZFS dataset of a volume. The name of a linked clone begins with that of its base."""
+        return f"{self.pool}/{volume.partition(':')[2].rpartition('/')[2]}"
+
+
+@frozen
+class Directory:
+    is_remote: bool
+    """Its file system is one that several nodes can mount."""
+    is_empty: bool
+
+
+async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequence[StoredGuest]:
+    """All functions raise `ClusterFailed`."""
+    output = await output_of(run, shell(PLACEHOLDER + _GUESTS, node, *map(str, others)))
+    found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf(\.restoring)? (\d+ \d+) (.*)$", output)
+    guests = [
+        StoredGuest(
+            vmid=int(vmid),
+            kind="lxc" if directory == "lxc" else "qemu",
+            node=owner,
+            config=GuestConfig.parse(
+                re.sub(r"(?=\t\[)|$", "\tlock: create", text, count=1) if aside else text
+            ),
+            is_set_aside=bool(aside),
+            checksum=checksum,
+        )
+        for owner, directory, vmid, aside, checksum, text in found
+        if not aside or not any(other[2:4] == (vmid, "") for other in found)
+    ]
+    return sorted(guests, key=lambda one: one.vmid)
+
+
+async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
+    try:
+        data = json.loads(await output_of(run, shell(_STORAGES)), object_hook=with_underscores)
+    except ValueError as exc:
+        raise ClusterFailed("the list of storages is not valid") from exc
+    found = (parse(StorageDefinition, row, "/storage") for row in rows(data, "/storage"))
+    return {one.storage: one for one in found}
+
+
+async def read_volumes(run: Run, storage: str) -> frozenset[str]:
+    """Of the node on which it runs. A linked clone also counts under its own name."""
+    listed = re.findall(r'"volid":"(.*)', await output_of(run, shell(CONTENT + _VOLUMES, storage)))
+    return frozenset(listed) | {re.sub(r":.*/(?=(vm|subvol)-)", ":", one) for one in listed}
+
+
+async def read_directory(run: Run, path: str) -> Directory:
+    said = await output_of(run, shell(_DIRECTORY, path))
+    return Directory(is_shared(said.partition("\n")[0].removeprefix("type ")), said.endswith("\nempty\n"))
+
+
+async def read_mounts(run: Run) -> Sequence[tuple[str, str]]:
+    """Return the source and the target of each mount, with findmnt's escapes. It accesses no mount."""
+    said = await output_of(run, shell("findmnt --raw --noheadings --nofsroot --output TARGET,SOURCE"))
+    return [(source, target) for target, _, source in (line.partition(" ") for line in said.splitlines())]
+
+
+def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
+    """Each path on the node with its name for people. A container would start on a share that is missing."""
+    needs = guest.config.needs(0)
+    yield from ((f"/sys/class/net/{name}", f"the bridge {name}") for name in sorted(needs.bridges))
+    mounts = {one.name for one in guest.disks if one.name.startswith("/")}
+    yield from ((path, path) for path in sorted(mounts | needs.paths - needs.optional_paths))
+
+
+def absent_command(paths: Iterable[str]) -> str:
+    """Print those that are missing or not mounted. If the command fails, none counts as present."""
+    return shell(_ABSENT, *paths)
+
+
+async def read_absent(run: Run, paths: Iterable[str]) -> Sequence[str]:
+    return (await output_of(run, absent_command(paths))).splitlines()
+
+
+async def read_unmounted(run: Run, paths: Iterable[str]) -> Sequence[str]:
+    """Return the paths that belong on a file system that is not mounted."""
+    return await read_absent(run, ["--unmounted", *paths])
+
+
+async def is_running(run: Run, kind: str, vmid: int) -> bool:
+    """On the guest's node."""
+    return "status: running" in await output_of(run, guest_command(kind, "status", vmid))
+
+
+def guest_command(kind: str, verb: str, vmid: int) -> str:
+    return shell('"$@"', program_of(kind), verb, str(vmid))
+
+
+async def read_replicas(run: Run) -> Mapping[str, datetime]:
+    """When each volume last arrived on the node on which it runs, by the name of its dataset."""
+    listed = re.findall(r"(.+)@__replicate_[0-9-]+_([0-9]{1,10})__", await output_of(run, shell(_REPLICAS)))
+    listed.sort(key=lambda one: int(one[1]))
+    return {volume: datetime.fromtimestamp(int(seconds), UTC) for volume, seconds in listed}
+
+
+async def read_logical_sizes(run: Run) -> Mapping[str, int]:
+    """Return the uncompressed bytes in each ZFS file system of the node, without its snapshots."""
+    listed = re.findall(r"(?m)^(.+)\t([0-9]{1,20})$", await output_of(run, shell(_LOGICAL_SIZES)))
+    return {dataset: int(count) for dataset, count in listed}
+
+
+async def output_of(run: Run, command: str) -> str:
+    done = await run(command)
+    if done.exit_status != 0:
+        raise ClusterFailed(one_line(done.stderr.strip()) or f"exit status {done.exit_status}")
+    return done.stdout

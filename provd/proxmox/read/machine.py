@@ -1,0 +1,203 @@
+"""What the running system of a cluster member reports about its machine."""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from importlib.resources import files
+
+from attrs import astuple, evolve, frozen
+
+from provd.domain.baremetal.hardware import Disk, Link, hardware_name
+from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
+from provd.domain.disks.contents import CEPH as CEPH
+from provd.domain.disks.contents import KINDS, LVM, NOTHING, ZFS, Content, content
+from provd.domain.disks.contents import RUNNING_SYSTEM as RUNNING_SYSTEM
+from provd.domain.disks.pool_member import PoolMember
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.domain.provisioning.layout import Layout
+from provd.domain.text.wording import listed
+from provd.proxmox.read.layout import READ_LAYOUT, parse_layout, pool_disks
+from provd.proxmox.ssh.shell import shell
+from provd.system.ssh import Completed
+
+OWN_DIRECTORIES = ("/boot", "/boot/efi", "[SWAP]")
+EFI_PARTITION = ("vfat", "", "")
+"""Not mounted on systems with ZFS."""
+
+# One paragraph each for the firmware, every network card and every disk. A bond replaces the addresses of its
+# cards. A line with UNREAD names a program that has failed.
+_DESCRIBE = """\
+r="${PROVD_ROOT:-}"
+# field KEY TEXT: prints the lines of the text as one value, with semicolons between them.
+field() {
+    printf '%s=' "$1"
+    printf %s "$2" | {
+        while IFS= read -r row; do printf '%s;' "$row"; done
+        printf '%s\\n' "$row"
+    }
+}
+for name in product_uuid product_name product_serial board_serial chassis_serial; do
+    printf '%s=%s\\n' "$name" "$(tr '\\r\\n' '  ' 2>/dev/null <"$r/sys/class/dmi/id/$name")"
+done
+records() {
+    key=$1; shift
+    said="$("$@")" || echo "UNREAD=$1"
+    field "$key" "$said"
+}
+records ROOT findmnt --noheadings --output SOURCE /
+if [ -e "$r/var/lib/vz/dump" ]; then
+    dots="$(find -H "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -name '*.notes' \\
+        ! -name '*.protected' -printf .)" || echo UNCOUNTED=find
+    echo "BACKUPS=${#dots}"
+fi
+echo "BACKUPS_ON=$(findmnt --noheadings --output SOURCE --target /var/lib/vz/dump 2>/dev/null)"
+! command -v pvs >/dev/null || records VOLUME_GROUPS pvs --noheadings --options pv_name,vg_name
+"""
+_ZFS_LABEL = files("provd.baremetal.live_system").joinpath("guest/zfs-label.sh").read_text()
+_DEVICES = """\
+for device in "$r"/sys/class/net/*/device; do
+    card="${device%/device}"
+    echo
+    echo "INTERFACE=${card##*/}"
+    echo "MAC=$(cat "$card/bonding_slave/perm_hwaddr" 2>/dev/null || cat "$card/address")"
+done
+for device in "$r"/sys/class/block/[!fs]*/device "$r"/sys/class/block/sd*/device; do
+    [ -e "$device" ] || continue
+    disk="${device%/device}"
+    echo
+    echo "SECTORS=$(cat "$disk/size")"
+    echo "ROTATIONAL=$(cat "$disk/queue/rotational")"
+    if ! udevadm info --query=property --name="/dev/${disk##*/}"; then
+        # The hidden paths of an NVMe disk have no device file.
+        [ ! -e "$r/dev/${disk##*/}" ] || echo UNREAD=udevadm
+        continue
+    fi
+    records CONTENT lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT "/dev/${disk##*/}"
+    echo "ROOT_POOL=$(lsblk --raw --output KNAME,FSTYPE,LABEL "/dev/${disk##*/}" |
+        sed -n 's/ zfs_member rpool$//p' | while read -r part; do pool_member "$r/dev/$part"; done | xargs)"
+done
+"""
+
+
+def describe_command() -> str:
+    return shell(_DESCRIBE + READ_LAYOUT + _ZFS_LABEL + _DEVICES)
+
+
+@frozen
+class Machine:
+    """What a running member reports. The names are untrusted text."""
+
+    identity: Identity
+    contents: Mapping[str, Sequence[Content]]
+    """What is on each disk, by its device."""
+    backups: int = 0
+    """How many backups of guests are on the file systems of the running system."""
+    layout: Layout | None = None
+    unread: str = ""
+    """Why provd does not know what is on its disks. Then it only has an identity."""
+
+
+def parse_machine(done: Completed) -> Machine:
+    """A description that has ended early lacks disks."""
+    machine = parse_description(done.stdout)
+    if done.exit_status != 0:
+        return Machine(machine.identity, {}, unread=f"its description ended with status {done.exit_status}")
+    return machine
+
+
+def parse_description(output: str) -> Machine:
+    """The machine of a member that ran `describe_command`."""
+    firmware, *devices = (
+        dict(line.partition("=")[::2] for line in paragraph.splitlines())
+        for paragraph in output.split("\n\n")
+    )
+    serials = (firmware.get(f"{part}_serial", "") for part in ("product", "board", "chassis"))
+    disks = (_disk(device) for device in devices if "CONTENT" in device)
+    identity = Identity(
+        uuid=real_uuid(firmware.get("product_uuid", "")) or "",
+        serials=real_serials(map(hardware_name, serials)),
+        product=hardware_name(firmware.get("product_name", "")),
+        links=tuple(_links(devices)),
+        disks=tuple(disk for disk in disks if disk.device),
+    )
+    names = _volume_groups(firmware.get("VOLUME_GROUPS", ""))
+    root, place = firmware.get("ROOT", ""), firmware.get("BACKUPS_ON", "")
+    root_pool = root.partition("/")[0]
+    same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
+    erased = place in (root, "") or same_group or (root_pool and place.partition("/")[0] == root_pool)
+    if erased and "UNCOUNTED" in firmware:  # Backups on a share or a data disk need no count.
+        firmware["UNREAD"] = firmware["UNCOUNTED"]
+    if failed := _failed_programs(firmware, devices):
+        return Machine(identity, {}, unread=f"{listed(failed)} failed")
+    members = firmware.get("MEMBERS", "").split(";")  # lsblk shows only one device of a btrfs as mounted.
+    # A disk that has left the root pool, or is from an older one, has the same label.
+    in_pool = pool_disks(firmware.get("POOL", ""), identity.disks)
+    contents = {
+        name: _contents(
+            device["CONTENT"], names, root_pool if in_pool is None or name in in_pool else None, members
+        )
+        for device in devices
+        if "CONTENT" in device and (name := hardware_name(device.get("DEVNAME")))
+    }
+    marked = [evolve(one, system=RUNNING_SYSTEM in contents.get(one.device, ())) for one in identity.disks]
+    layout = parse_layout(firmware, marked) if any(disk.system for disk in marked) else None
+    return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0, layout)
+
+
+def _failed_programs(firmware: Mapping[str, str], devices: Sequence[Mapping[str, str]]) -> list[str]:
+    """A card reader without a card holds nothing. A system without physical volumes needs no pvs."""
+    failed = {one["UNREAD"] for one in (firmware, *devices) if "UNREAD" in one and one.get("SECTORS") != "0"}
+    if "VOLUME_GROUPS" not in firmware and any('"LVM2_member"' in one.get("CONTENT", "") for one in devices):
+        failed.add("pvs")
+    return sorted(f"`{hardware_name(one)}`" for one in failed)
+
+
+def _volume_groups(text: str) -> Mapping[str, str]:
+    """By the name that lsblk has for the physical volume, also in /dev/mapper. A spare one has no group."""
+    rows = (record.strip().partition(" ") for record in text.split(";"))
+    return {path.rpartition("/")[2]: group.strip() for path, _, group in rows}
+
+
+def _disk(device: Mapping[str, str]) -> Disk:
+    sectors = device.get("SECTORS", "")
+    size = int(sectors) * 512 if re.fullmatch("[0-9]{1,15}", sectors) else 0
+    labels = tuple(map(PoolMember.parse, device.get("ROOT_POOL", "").split()))
+    return evolve(
+        Disk.of_udev(device), size=size, rotational=device.get("ROTATIONAL") != "0", root_pool=labels
+    )
+
+
+def _contents(
+    text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
+) -> Sequence[Content]:
+    """What is on a disk, from the output of lsblk(8)."""
+    found = (
+        Content(*map(hardware_name, astuple(one))) for one in _file_systems(text, groups, root_pool, members)
+    )
+    return tuple(dict.fromkeys(one for one in found if one != NOTHING))
+
+
+def _file_systems(
+    text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
+) -> Iterator[Content]:
+    pattern = r'NAME="(.*?)" FSTYPE="(.*?)" LABEL="(.*?)" MOUNTPOINT="(.*?)"'
+    for name, kind, label, mounted in re.findall(pattern, text):
+        if (
+            mounted == "/"
+            or (kind == "btrfs" and name in members)
+            or (kind == ZFS and label and label == root_pool)
+        ):
+            yield RUNNING_SYSTEM
+        elif kind == LVM:
+            yield content(kind, groups.get(name, ""))
+        elif kind in KINDS:
+            yield content(kind, label)
+        elif mounted not in OWN_DIRECTORIES and (kind, label, mounted) != EFI_PARTITION:
+            yield Content(kind, mount_point=mounted) if mounted else Content(kind, label)
+
+
+def _links(devices: Iterable[Mapping[str, str]]) -> Iterator[Link]:
+    for device in devices:
+        with suppress(Invalid):
+            yield Link(hardware_name(device.get("INTERFACE", "")), Mac.parse(device.get("MAC", "")))

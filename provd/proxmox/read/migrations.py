@@ -1,0 +1,334 @@
+"""Asks a node how its guests can move.
+
+Guests have preconditions in the API, which an auditor's token cannot read. Those of containers exist since
+Proxmox VE 9 and leave out the storages, so their configuration is read too.
+"""
+
+import json
+import re
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from types import MappingProxyType
+from typing import Any, TypeVar
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import Guest, ReplicationJob
+from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
+from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.responses import parse, rows, unexpected, with_underscores
+from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
+from provd.proxmox.read.capacity import OpenNode, read_capacities
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import output_of
+from provd.proxmox.read.refused_targets import refused_targets
+from provd.proxmox.read.survey_parse import ContentDirs, JobRow
+from provd.proxmox.ssh.shell import shell
+
+T = TypeVar("T")
+
+# pvesh needs over a second to load the API for each path. This loads it once.
+# A path can end in `?name=value`.
+GET_ALL = r"""
+use JSON; use PVE::API2; use PVE::RPCEnvironment;
+PVE::RPCEnvironment->setup_default_cli_env();
+for my $path (@ARGV) {
+    my ($route, %parameters) = split /[?=]/, $path, 3;
+    my ($class, $method) = PVE::API2->find_handler("GET", $route, \%parameters);
+    my $answer = eval { to_json(scalar $class->handle($method, \%parameters), {ascii => 1}) } // "$@";
+    $answer = "No 'get' handler defined for '$path'" if !$class || !$method;
+    print "$path ", $answer =~ tr/\n/ /r, "\n";
+}
+"""
+
+# It prints a line for each path and for each guest. The Perl modules are no stable interface, so pvesh takes
+# over if they fail.
+_ASK = r"""
+export LC_ALL=C
+get_all="$1" node="$2"
+shift 2
+perl -e "$get_all" "$@" || for path; do
+    printf '%s %s\n' "$path" "$(pvesh get "$path" --output-format json 2>&1 | tr '\n' ' ')"
+done
+cd "${PROVD_ROOT:-}/etc/pve/nodes/$node" || exit
+for file in qemu-server/*.conf lxc/*.conf; do
+    [ -e "$file" ] || continue
+    printf '%s ' "${file#*/}"
+    while read -r line || [ -n "$line" ]; do
+        case "$line" in "#"* | sshkeys:* | cipassword:*) ;; *) printf '%s\t' "$line" ;; esac
+    done <"$file"
+    echo
+done
+"""
+
+_RESOURCES, _STORAGES, _HA_STATUS = "/cluster/resources", "/storage", "/cluster/ha/status/current"
+_REPLICATION = "/cluster/replication"
+_HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
+"""A release may have only one of them."""
+_NO_SUCH_PATH = "No 'get' handler defined"
+"""The words of pvesh."""
+
+_OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
+_ONLY_LIVE = frozenset({"amd-sev", "intel-tdx", "virtiofs", "clipboard=vnc"})
+"""Local resources that only matter while a virtual machine runs."""
+
+_KEEPS_SNAPSHOTS = frozenset({"zfspool", "btrfs"})
+
+
+@frozen(kw_only=True)
+class ResourceRow:
+    """A row of `/cluster/resources`."""
+
+    type: str
+    node: str = ""
+    status: str = ""
+    vmid: int = 0
+    mem: int = 0
+    memhost: int = 0
+    """The memory of a virtual machine as its node sees it, since Proxmox VE 9."""
+    maxcpu: float = 0
+    storage: str = ""
+    plugintype: str = ""
+    shared: bool = False
+    maxdisk: int = 0
+    """In bytes, like the next one. 0: the storage is not available."""
+    disk: int = 0
+
+
+@frozen(kw_only=True)
+class PathRow:
+    """A row of `/storage`."""
+
+    storage: str
+    path: str = ""
+    content_dirs: ContentDirs = ""
+
+    @property
+    def snippets(self) -> str:
+        own = re.search(r"snippets=/?([^,]+)", self.content_dirs)
+        return f"{self.path}/{own[1] if own else 'snippets'}"
+
+
+@frozen(kw_only=True)
+class DiskRow:
+    volid: str
+    cdrom: bool = False
+    is_cloudinit: bool = False
+    is_vmstate: bool = False
+    referenced_in_snapshot: Mapping[str, bool] = MappingProxyType({})
+    size: int = 0
+
+
+@frozen(kw_only=True)
+class Preconditions:
+    """The response of `/nodes/N/qemu/ID/migrate`."""
+
+    running: bool
+    allowed_nodes: tuple[str, ...]
+    local_resources: tuple[str, ...]
+    """Including the mapped ones."""
+    local_disks: tuple[DiskRow, ...]
+
+
+class Answers:
+    """The output of `migrations_command`."""
+
+    def __init__(self, output: str, asked: str) -> None:
+        self._lines = dict(line.partition(" ")[::2] for line in output.split("\n"))
+        self.asked = asked
+
+    def text(self, name: str) -> str:
+        return self._lines.get(name, "").strip(" ")
+
+    def is_unsupported(self, path: str) -> bool:
+        return _NO_SUCH_PATH in self.text(path)
+
+    def table(self, shape: type[T], path: str) -> list[T]:
+        """Raises `ClusterFailed`."""
+        try:
+            found = rows(json.loads(self.text(path), object_hook=with_underscores), self.asked + path)
+        except ValueError as exc:
+            raise unexpected(self.asked, f"no JSON for {path}: {one_line(self.text(path))}") from exc
+        return [parse(shape, row, self.asked + path) for row in found]
+
+
+async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
+    """All that is needed to place these guests of `node`. Raises `ClusterFailed` and `SshFailed`."""
+    async with open_node(node) as session:
+        answers = Answers(await output_of(session.run, migrations_command(node, guests)), node)
+    found = parse_migrations(answers, guests)
+    snippets = snippet_paths(answers, (name for one in found.each for name in one.needs.snippets))
+    resources = answers.table(ResourceRow, _RESOURCES)
+    nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
+    paths = {path for one in found.each for path in one.needs.paths}
+    capacities = await read_capacities(open_node, nodes, snippets, paths)
+    each = [_without_unused_paths(one, capacities.get(node)) for one in found.each]
+    return evolve(found, each=each, capacities=capacities)
+
+
+def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
+    folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
+    parts = {name: name.partition(":snippets/") for name in names}
+    return {name: f"{folders[key]}/{file}" for name, (key, _, file) in parts.items() if key in folders}
+
+
+def _without_unused_paths(one: Migration, home: Capacity | str | None) -> Migration:
+    """A guest does not need an optional device that its own node lacks."""
+    unused = one.needs.optional_paths - home.paths if isinstance(home, Capacity) else frozenset()
+    return evolve(one, needs=evolve(one.needs, paths=one.needs.paths - unused))
+
+
+def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
+    """The command that asks `node` how its guests can move, and for `more` paths of the API."""
+    each = [*map(_preconditions_path, guests), *more]
+    return shell(_ASK, GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, _REPLICATION, *_HA_RULES, *each)
+
+
+def _preconditions_path(guest: Guest) -> str:
+    return f"/nodes/{guest.node}/{guest.kind}/{guest.vmid}/migrate"
+
+
+def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
+    """Raises `ClusterFailed`."""
+    resources = answers.table(ResourceRow, _RESOURCES)
+    storages = [row for row in resources if row.type == "storage"]
+    used = {row.vmid: max(row.mem, row.memhost) for row in resources}
+    offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
+    rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
+    jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
+    try:
+        services = affinities(answers.table(StatusRow, _HA_STATUS), rules)
+        each = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
+        return Migrations(
+            each=[_with_refusals(one, answers, services.get(one.guest.vmid, Affinity())) for one in each],
+            room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
+            inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
+            services=services,
+        )
+    except ValueError as exc:
+        raise unexpected(answers.asked, f"unreadable data about its guests: {exc}") from exc
+
+
+def _migration(
+    guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int, jobs: Sequence[ReplicationJob]
+) -> Migration:
+    config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
+    answer, nowhere = answers.text(_preconditions_path(guest)), Migration(guest=guest, nodes=frozenset())
+    if not config.settings:
+        return evolve(nowhere, obstacle="it is gone", under_way=True)
+    if lock := config.settings.get("lock"):
+        return evolve(nowhere, obstacle=f"it is locked ({lock})", lock=lock, under_way=lock == "migrate")
+    own = [job for job in jobs if job.guest == guest.vmid]
+    if any(job.removing for job in own):
+        return evolve(nowhere, obstacle="its replication job is being removed: wait for that")
+    pools = {row.storage for row in storages if own and row.plugintype == "zfspool"}
+    replicated = {one.name for one in config.volumes() if one.replicate and one.storage in pools}
+    if guest.kind == "lxc":
+        found = _container(guest, config, storages, replicated)
+    elif answer.startswith("{"):
+        found = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
+    else:
+        return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
+    kept = {job.target: _overwrites(job) for job in own if job.disabled}
+    needs = config.needs((used or config.memory) if found.runs else 0)
+    return evolve(found, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
+
+
+def _overwrites(job: ReplicationJob) -> str:
+    """A migration runs the job to its target even if that is disabled."""
+    return (
+        f"a migration would overwrite its copy on {job.target}, which is set aside "
+        f"(`pvesr enable {job.id}` gives that copy up for good)"
+    )
+
+
+def _machine(
+    guest: Guest, data: Any, storages: Sequence[ResourceRow], replicated: Collection[str], asked: str
+) -> Migration:
+    """How a virtual machine can move, from its preconditions."""
+    said = parse(Preconditions, data, asked)
+    if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
+        guest = evolve(guest, status="running" if said.running else "stopped")
+    mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
+    devices = [name for name in said.local_resources if name not in mapped]
+    fixed = [name for name in devices if name not in _ONLY_LIVE]
+    not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
+    obstacles, reasons = [], [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
+    if said.running and fixed:
+        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node} while it runs")
+    for disk in said.local_disks:
+        if disk.cdrom and not disk.is_cloudinit:
+            obstacles.append(f"{disk.volid} is in its CD drive: eject it")
+        elif disk.referenced_in_snapshot and not disk.is_vmstate and disk.volid not in replicated:
+            reasons.append(f"{disk.volid} has snapshots")
+    volumes = {disk.volid: disk.size for disk in said.local_disks if not disk.cdrom}
+    snapshots = {disk.volid for disk in said.local_disks if disk.referenced_in_snapshot}
+    return Migration(
+        guest=guest,
+        nodes=frozenset(said.allowed_nodes),
+        copied=_by_storage(volumes, replicated),
+        shutdown=", ".join(reasons) if said.running else "",
+        obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
+    )
+
+
+def _with_refusals(one: Migration, answers: Answers, rules: Affinity) -> Migration:
+    answer = answers.text(_preconditions_path(one.guest))
+    if not answer.startswith("{"):
+        return one if one.obstacle or _NO_SUCH_PATH in answer else evolve(one, obstacle=one_line(answer))
+    refused = refused_targets(json.loads(answer), rules)
+    # Only the preconditions of a virtual machine have looked at its storages.
+    left_to_plan = {node for node, why in refused.items() if not why and one.guest.kind == "qemu"}
+    return evolve(one, nodes=one.nodes | left_to_plan, refused={**refused, **one.refused})
+
+
+def _container(
+    guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow], replicated: Collection[str]
+) -> Migration:
+    """How a container can move, from its configuration."""
+    volumes, mounts = {}, {}
+    nodes = {row.node for row in storages}
+    for volume in config.volumes():
+        if volume.storage:
+            rows_of_it = [row for row in storages if row.storage == volume.storage]
+            nodes &= {row.node for row in rows_of_it}
+            if not any(row.shared for row in rows_of_it):
+                volumes[volume.name] = volume.size
+        elif not volume.shared:
+            mounts[volume.key] = f"it uses {volume.name} of {guest.node} as {volume.key}"
+    snapshots = volumes.keys() if config.has_snapshots else ()
+    fixed = list(_fixed_volumes(guest, volumes, snapshots, storages))
+    return Migration(
+        guest=guest,
+        nodes=frozenset(nodes),
+        copied=_by_storage(volumes, replicated),
+        shutdown="it is a container" if guest.status != "stopped" else "",
+        obstacle="; ".join([*mounts.values(), *fixed]),
+        only_mounts=frozenset(() if fixed else mounts),
+    )
+
+
+def _by_storage(volumes: Mapping[str, int], replicated: Collection[str]) -> Mapping[str, int]:
+    sizes = Counter[str]()
+    for volume, size in volumes.items():
+        if volume not in replicated:
+            sizes[volume.partition(":")[0]] += size
+    return sizes
+
+
+def _fixed_volumes(
+    guest: Guest, volumes: Iterable[str], snapshots: Collection[str], storages: Sequence[ResourceRow]
+) -> Iterator[str]:
+    """Why local volumes cannot be copied."""
+    copies_snapshots = {row.storage for row in storages if row.plugintype in _KEEPS_SNAPSHOTS}
+    for volume in volumes:
+        if volume.startswith("/"):
+            yield f"it uses the disk {volume} of {guest.node}"
+            continue
+        if re.search(r":(?:\d+/)?base(?:vol)?-\d+-[^/]+/", volume):
+            yield f"{volume} is a linked clone: move it to another storage, and delete the source"
+        elif (named := _OWNER.search(volume)) and (owner := int(named[1] or named[2])) != guest.vmid:
+            yield f"{volume} belongs to guest {owner}: detach it, or move it to a shared storage"
+        stays = volume.partition(":")[0] not in copies_snapshots and not volume.endswith(".qcow2")
+        if stays and volume in snapshots:
+            yield f"{volume} has snapshots: delete them if you need no rollback"

@@ -1,0 +1,73 @@
+"""Finds the virtual machine or container in which provd runs, by the MAC addresses in its configuration."""
+
+import logging
+import re
+from collections.abc import Callable, Collection, Iterable, Mapping
+from urllib.parse import quote
+
+from provd.domain.cluster.cluster import Guest
+from provd.proxmox.api.client import Member
+from provd.proxmox.api.responses import MemberRefused, unexpected
+from provd.system.own_machine import hides_cards, own_macs
+
+log = logging.getLogger("provd.cluster")
+
+MAC = re.compile(r"(?:[0-9A-F]{2}:){5}[0-9A-F]{2}", re.IGNORECASE)
+NAME_IT = "Name its guest with `provd settings set proxmox.own_guest ID`, or 0 if it runs in none."
+
+
+class OwnGuest:
+    def __init__(self, macs: Callable[[], Collection[str]] = own_macs) -> None:
+        self.last: Guest | None = None
+        """As the cluster listed it last. None: provd is not known to run in a guest of the cluster."""
+        self.named: int | None = None
+        """The owner's word, for when no MAC address tells. 0: provd runs in no guest."""
+        self._macs = macs
+        self._others: set[int] = set()
+        """Guests that are not it. provd cannot become one of them without a restart."""
+
+    @property
+    def doubt(self) -> str:
+        """Why provd cannot tell whether it runs in a guest, without full stop. Empty: it can."""
+        if self.last is not None or self.named == 0:
+            return ""
+        if self.named is not None:
+            return f"proxmox.own_guest is {self.named}, but no such guest runs"
+        return "its container hides the network cards of the machine" if hides_cards() else ""
+
+    def recognize(self, guests: Iterable[Guest], macs: Mapping[int, Collection[str]]) -> None:
+        """By configurations that were read already, because `update` can be refused or run out of time."""
+        own, running = set(self._macs()), (one for one in guests if one.status == "running")
+        self.last = self.last or next((it for it in running if own.intersection(macs.get(it.vmid, ()))), None)
+
+    async def update(self, member: Member, guests: Iterable[Guest]) -> None:
+        """`guests` are those of the cluster. Asks for the configuration of each running one once."""
+        running = {guest.vmid: guest for guest in guests if guest.status == "running"}
+        if self.last is not None:
+            self.last = running.get(self.last.vmid, self.last)  # it may have moved
+            return
+        if self.named is not None:
+            self.last = running.get(self.named)
+        if self.last is not None:
+            return
+        macs = self._macs()
+        for vmid in running.keys() - self._others:
+            try:
+                found = await read_macs(member, running[vmid])
+            except MemberRefused as exc:  # for example, it has just been moved
+                log.info("cannot read the configuration of guest %s: %s", vmid, exc)
+                continue
+            if found & set(macs):
+                self.last = running[vmid]
+                return
+            self._others.add(vmid)
+
+
+async def read_macs(member: Member, guest: Guest) -> set[str]:
+    """Raises `ClusterFailed`."""
+    path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/config"
+    config = await member.get(path)
+    if not isinstance(config, dict):
+        raise unexpected(f"{member.name}{path}", "no object")
+    cards = [str(value) for key, value in config.items() if re.fullmatch(r"net[0-9]+", key)]
+    return {mac.lower() for card in cards for mac in MAC.findall(card)}

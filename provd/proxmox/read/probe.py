@@ -1,0 +1,144 @@
+"""The running members, and questions to them. A question that hangs does not hold up or spoil another."""
+
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping, Sequence
+from datetime import datetime
+from functools import partial
+from typing import Any, Self, TypeVar, cast
+
+import trio
+from attrs import Factory, frozen
+
+from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob, Survey
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.recovery.paused_replication import PausedReplication
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.read.guests import Run
+from provd.store.database import now
+from provd.system.ssh import Completed
+
+T = TypeVar("T")
+U = TypeVar("U")
+
+ANSWER_SECONDS = 45.0
+AT_ONCE = 6
+"""sshd drops connections while more than ten are logging in."""
+
+RunOn = Callable[[str, str], Awaitable[Completed]]
+"""Runs a command on the member with that name. Raises `SshFailed`."""
+
+
+async def run_on(admin: ClusterAdmin, node: str, command: str) -> Completed:
+    """Commands that run at once share no session, because giving up on one can close its connection."""
+    async with admin.open_node(node) as session:
+        return await session.run(command)
+
+
+@frozen(kw_only=True)
+class ClusterView:
+    at: datetime
+    cluster: Cluster | None
+    guests: Sequence[Guest] = ()
+    services: Sequence[HaService] = ()
+    jobs: Sequence[ReplicationJob] | None = ()
+    """None: provd could not read them."""
+    servers: Servers = Factory(Servers)
+    paused: Mapping[int, PausedReplication] = Factory(dict)
+
+    @classmethod
+    def of(cls, survey: Survey) -> Self:
+        return cls(
+            at=survey.at,
+            cluster=survey.cluster,
+            guests=survey.guests or (),
+            services=survey.ha_services or (),
+            jobs=survey.replication,
+            servers=survey.servers,
+        )
+
+    @classmethod
+    async def read(cls, admin: ClusterAdmin, avoid: Collection[str] = ()) -> Self:
+        """Ask a member that is not in `avoid`. Raises `ClusterFailed`."""
+        at = now()
+        cluster, guests, services, jobs = await admin.overview(avoid)
+        return cls(
+            at=at,
+            cluster=cluster,
+            guests=guests,
+            services=services,
+            jobs=jobs,
+            servers=admin.servers,
+            paused=admin.paused_replication,
+        )
+
+    @property
+    def online(self) -> list[str]:
+        return [one.name for one in self.cluster.nodes if one.online] if self.cluster is not None else []
+
+    def service(self, vmid: int) -> HaService | None:
+        return next((one for one in self.services if one.vmid == vmid and one.state != "ignored"), None)
+
+    def jobs_of(self, vmid: int) -> list[ReplicationJob]:
+        return [job for job in self.jobs or () if job.guest == vmid]
+
+    def replica_nodes(self, vmid: int) -> set[str]:
+        """Return the targets of the guest's jobs, also of those that provd has removed for now."""
+        paused = self.paused[vmid].jobs if vmid in self.paused else ()
+        return {job.target for job in self.jobs_of(vmid)} | {job.target for job in paused if job.is_removed}
+
+
+@frozen
+class NoAnswer:
+    reason: str
+
+
+class _NotReached(NoAnswer):
+    """Another node may answer."""
+
+
+@frozen(eq=False)
+class Witnesses:
+    """For one look at the cluster: it asks a node each question once."""
+
+    run_on: RunOn
+    _answers: dict[Hashable, object] = Factory(dict)
+    _asking: defaultdict[Hashable, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
+    _logins: defaultdict[str, trio.Semaphore] = Factory(lambda: defaultdict(lambda: trio.Semaphore(AT_ONCE)))
+
+    async def ask(
+        self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
+    ) -> T | NoAnswer:
+        """`read(run, *arguments)` on the first of `nodes` that can be reached."""
+        answer: object = NoAnswer("no running node has it")
+        for node in nodes:
+            if (key := (node, read, arguments)) not in self._answers:
+                async with self._asking[key]:
+                    if key not in self._answers:
+                        self._answers[key] = await self._read(node, lambda run: read(run, *arguments))
+            if not isinstance(answer := self._answers[key], _NotReached):
+                break
+        return cast("T | NoAnswer", answer)
+
+    async def _read(self, node: str, read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
+        try:
+            async with self._logins[node]:
+                with trio.fail_after(ANSWER_SECONDS):
+                    return await read(partial(self.run_on, node))
+        except SshFailed as exc:
+            return _NotReached(str(exc))
+        except (ClusterFailed, trio.TooSlowError) as exc:
+            return NoAnswer(f"{node}: {str(exc) or 'no response in time'}")
+
+
+async def each(work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:
+    """All at once. The results are in the order of `items`."""
+    results: dict[int, Any] = {}
+
+    async def keep(number: int, item: T) -> None:
+        results[number] = await work(item)
+
+    async with trio.open_nursery() as nursery:
+        for number, item in enumerate(items):
+            nursery.start_soon(keep, number, item)
+    return [results[number] for number in sorted(results)]

@@ -1,0 +1,87 @@
+"""Reads what the running members offer to the guests of a dead one."""
+
+import re
+from collections.abc import Collection, Mapping
+
+from attrs import field, frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.migration import NO_GUESTS, Migrations
+from provd.proxmox.read.guests import Run, output_of
+from provd.proxmox.read.migrations import (
+    Answers,
+    ResourceRow,
+    migrations_command,
+    parse_migrations,
+    snippet_paths,
+)
+from provd.proxmox.ssh.shell import shell
+
+_MAPPINGS = {kind: f"/cluster/mapping/{kind}" for kind in ("pci", "usb", "dir")}
+
+# Unlike the path `status`, this one activates no other storage.
+_ROOM = """\
+node="$(hostname | cut -d . -f 1)"
+printf 'storage '
+timeout 20 pvesh get "/nodes/$node/storage" --storage "$1" --output-format json
+"""
+
+
+@frozen(kw_only=True)
+class Offers:
+    members: Migrations = NO_GUESTS
+    """Without guests."""
+    cores: Mapping[str, int] = field(factory=dict)
+    """Of the nodes that have reported them."""
+    mappings: frozenset[tuple[str, str]] = frozenset()
+    """Nodes, each with a resource mapping that it has, like `usb:zigbee`."""
+    snippets: Mapping[str, str] = field(factory=dict)
+    """The path of each one."""
+    unread: Mapping[str, str] = field(factory=dict)
+    """What the node has failed to tell, with the reason."""
+
+
+class Inactive(ClusterFailed):
+    """The node has answered that it cannot use the storage."""
+
+
+@frozen
+class _MappingRow:
+    id: str
+    map: tuple[str, ...] = ()
+
+
+@frozen
+class _StatusRow:
+    active: bool = False
+    avail: int = 0
+
+
+async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
+    """Any member knows them, also without quorum. Both functions raise `ClusterFailed`."""
+    answers = Answers(await output_of(run, migrations_command("", (), _MAPPINGS.values())), "the cluster")
+    mappings, unread = set[tuple[str, str]](), {}
+    for kind, path in _MAPPINGS.items():
+        try:
+            for row in answers.table(_MappingRow, path):
+                nodes = re.findall(r"(?:^|,)node=([^,]+)", ",".join(row.map))
+                mappings |= {(node, f"{kind}:{row.id}") for node in nodes}
+        except ClusterFailed as exc:
+            if not answers.is_unsupported(path):  # Directories can only be mapped since Proxmox VE 8.4.
+                unread[f"the {kind} mappings"] = str(exc)
+    resources = answers.table(ResourceRow, "/cluster/resources")
+    return Offers(
+        members=parse_migrations(answers, ()),
+        cores={row.node: int(row.maxcpu) for row in resources if row.type == "node" and row.maxcpu},
+        mappings=frozenset(mappings),
+        snippets=snippet_paths(answers, snippets),
+        unread=unread,
+    )
+
+
+async def read_room(run: Run, storage: str) -> int:
+    """Free bytes. The cluster's own list lacks them while another storage keeps pvestatd waiting."""
+    for row in Answers(await output_of(run, shell(_ROOM, storage)), "the node").table(_StatusRow, "storage"):
+        if row.active:
+            return row.avail
+    raise Inactive(f"{storage} is not active")

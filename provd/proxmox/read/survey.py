@@ -1,0 +1,304 @@
+"""Reads everything about a cluster that provd's decisions need, through one member.
+
+Members, votes and the release are required. Other data can be inaccessible because of missing privileges, an
+older release, or an offline node. It is then None, and `unseen` has the reason.
+"""
+
+from collections.abc import Awaitable, Callable, Collection, Mapping
+from contextlib import suppress
+from functools import partial
+from typing import Any, TypeVar
+from urllib.parse import quote
+
+import trio
+from attrs import Factory, define
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.processors import BY_UNAME, Processor
+from provd.domain.cluster.cluster import (
+    Certificate,
+    Cluster,
+    Guest,
+    HaRule,
+    HaService,
+    ReplicationJob,
+    Storage,
+    Survey,
+    Task,
+)
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.api.client import HA_STATUS, ClusterStatus, Member
+from provd.proxmox.api.responses import MemberRefused, parse
+from provd.proxmox.read import survey_parse
+from provd.proxmox.read.cache import SharedAnswers
+from provd.proxmox.read.ceph_nodes import CephNodes, find_ceph_nodes
+from provd.system import clock
+
+T = TypeVar("T")
+
+AT_ONCE = 3
+"""Parallel requests to one member. Its API has three workers, which also serve others."""
+
+
+async def survey(
+    member: Member,
+    status: ClusterStatus | None = None,
+    fingerprints: Mapping[str, str] | None = None,
+    earlier: Survey | None = None,
+    *,
+    node_details: bool = True,
+) -> Survey:
+    """Raises `ClusterFailed` if the members, their votes or the release are inaccessible. Safe to cancel.
+
+    `status` and `fingerprints` are what `member` has just said. If nothing suggests a change since
+    `earlier`, the single nodes are not asked again. Without `node_details`, it omits each node's release,
+    processor and certificate.
+    """
+    status, permissions = status or await member.status(), SharedAnswers()
+    configured = await member.config_nodes()
+    release = parse(survey_parse.VersionRow, await member.get("/version"), f"{member.name}/version").version
+    read = Reader(member)
+    qdevice = await read.field("qdevice_votes", partial(read_qdevice, member, len(status.nodes)))
+    guests = await read.field("guests", partial(read_guests, member, permissions))
+    cluster = survey_parse.parse_cluster(status, configured, qdevice or (0, True))
+    found: dict[str, Any] = {}
+
+    async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
+        found[field] = await read.field(field, work)
+
+    certificates: dict[str, Certificate] = {}
+    releases = {member.node_name: release} if member.node_name else {}
+    processors: dict[str, Processor] = {}
+    if node_details and not fingerprints:
+        fingerprints = await read.field("certificates", member.fingerprints)
+    fingerprints = fingerprints or {}
+    kept = earlier if earlier is not None and _still_holds(earlier, cluster, release, fingerprints) else None
+    async with trio.open_nursery() as nursery:
+        works: dict[str, Callable[[], Awaitable[object]]] = {
+            "ha_services": partial(read_ha_services, member, status.ha_reply),
+            "ha_maintenance": partial(read_ha_maintenance, member),
+            "ha_rules": partial(read_ha_rules, member),
+            "replication": partial(read_replication, member, guests or (), permissions),
+            "storages": partial(read_storages, member, permissions),
+            "tasks": partial(read_tasks, member, [node.name for node in status.nodes if node.online]),
+        }
+        if kept is None:
+            works["ceph_nodes"] = partial(find_ceph_nodes, member, status)
+        for field, work in works.items():
+            nursery.start_soon(note, field, work)
+        for node in status.nodes:
+            listed = fingerprints.get(node.name, "")
+            if listed:
+                certificates[node.name] = Certificate(node=node.name, fingerprint=listed)
+            if node_details and node.online and kept is None:
+                nursery.start_soon(read_certificate, read, node.name, listed, certificates)
+                nursery.start_soon(read_processor, read, node.name, processors)
+                if node.name not in releases:
+                    nursery.start_soon(read_release, read, node.name, releases)
+    if found["ha_maintenance"] is not None:  # HA also keeps the requests of removed nodes
+        found["ha_maintenance"] &= {node.name for node in status.nodes}
+    ceph = found.pop("ceph_nodes", None)
+    if kept is not None:
+        certificates = {one.node: one for one in kept.certificates}
+        releases, processors = dict(kept.releases), dict(kept.processors)
+        ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
+    return Survey(
+        at=clock.now(),
+        asked=f"{member.node_name} ({member.name.rpartition(':')[0]})",
+        release=release,
+        cluster=cluster,
+        guests=guests,
+        ceph_nodes=ceph.names if ceph is not None else None,
+        ceph_unread=ceph.unread if ceph is not None else {},
+        certificates=tuple(certificates[name] for name in sorted(certificates)),
+        releases=releases,
+        processors=processors,
+        unseen={field: str(failure) for field, failure in read.failures.items()},
+        denied=frozenset(field for field, failure in read.failures.items() if is_denied(failure)),
+        **found,
+    )
+
+
+def _still_holds(
+    earlier: Survey, cluster: Cluster | None, release: str, fingerprints: Mapping[str, str]
+) -> bool:
+    """Different releases mean that an update is under way."""
+    return (
+        not (earlier.unseen or earlier.ceph_unread)
+        and _online(earlier.cluster) == _online(cluster)
+        and set(earlier.releases.values()) == {release}
+        and {one.node: one.fingerprint for one in earlier.certificates} == fingerprints
+    )
+
+
+def _online(cluster: Cluster | None) -> Mapping[str, bool]:
+    return {node.name: node.online for node in cluster.nodes} if cluster is not None else {}
+
+
+async def read_cluster(member: Member, status: ClusterStatus | None = None) -> Cluster | None:
+    """Only members and votes; None without a cluster. Raises `ClusterFailed`."""
+    status = status or await member.status()
+    configured = await member.config_nodes()
+    return survey_parse.parse_cluster(status, configured, await read_qdevice(member, len(status.nodes)))
+
+
+@define(eq=False)
+class Reader:
+    """Records inaccessible data, and limits the parallel requests."""
+
+    member: Member
+    failures: dict[str, ClusterFailed] = Factory(dict)
+    """The first one of each field."""
+    limit: trio.CapacityLimiter = Factory(lambda: trio.CapacityLimiter(AT_ONCE))
+
+    async def field(self, name: str, work: Callable[[], Awaitable[T]]) -> T | None:
+        async with self.limit:
+            try:
+                return await work()
+            except ClusterFailed as exc:
+                self.failures.setdefault(name, exc)
+                return None
+
+
+def is_denied(failure: ClusterFailed) -> bool:
+    return isinstance(failure, MemberRefused) and failure.status == 403
+
+
+def asked(member: Member, path: str) -> str:
+    return f"{member.name}{path}"
+
+
+async def read_all_of(
+    member: Member, path: str, privilege: str, root: str, shared: SharedAnswers | None
+) -> object:
+    """Read a path that silently omits what the user may not see. Raises `MemberRefused` then.
+
+    With `shared`, the reads of one survey ask for the permissions once.
+    """
+    data = await member.get(path)
+    if not member.is_root:
+        permissions = "/access/permissions"
+        granted = await (shared or SharedAnswers()).get(permissions, partial(member.get, permissions))
+        if not survey_parse.is_complete_list(granted, privilege, root, asked(member, permissions)):
+            raise MemberRefused(
+                f"{member.user} does not have {privilege} on {root} with propagation, so {path} may be "
+                "incomplete",
+                403,
+            )
+    return data
+
+
+async def read_qdevice(member: Member, nodes: int) -> tuple[int, bool]:
+    path = "/cluster/config/qdevice"
+    return survey_parse.parse_qdevice(await member.get(path), nodes, asked(member, path))
+
+
+async def read_guests(member: Member, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
+    path = "/cluster/resources?type=vm"
+    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
+    return survey_parse.parse_guests(data, asked(member, path))
+
+
+async def read_online_nodes(member: Member) -> tuple[survey_parse.NodeRow, ...]:
+    path = "/cluster/resources?type=node"
+    return survey_parse.parse_online_nodes(await member.get(path), asked(member, path))
+
+
+async def read_disks(member: Member, node: str) -> tuple[Disk, ...]:
+    path = f"/nodes/{quote(node, safe='')}/disks/list?skipsmart=1"
+    return survey_parse.parse_disks(await member.get(path), asked(member, path))
+
+
+async def read_replication(
+    member: Member, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
+) -> tuple[ReplicationJob, ...]:
+    path = "/cluster/replication"
+    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
+    return survey_parse.parse_replication(data, guests, asked(member, path))
+
+
+async def read_jobs_without_run(member: Member, node: str) -> dict[str, bool]:
+    """Return the replication jobs of which this node knows no successful run, and whether each runs now.
+
+    That includes the jobs of each guest that has arrived without a migration, as in a recovery by HA.
+    """
+    path = f"/nodes/{quote(node, safe='')}/replication"
+    return survey_parse.parse_jobs_without_run(await member.get(path), asked(member, path))
+
+
+async def read_storages(member: Member, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
+    path = "/storage"
+    data = await read_all_of(member, path, "Datastore.Audit", "/storage", shared)
+    return survey_parse.parse_storages(data, asked(member, path))
+
+
+async def read_tasks(member: Member, online: Collection[str]) -> tuple[Task, ...]:
+    """It omits the tasks of other users without Sys.Audit on /, but the list of members needs that too."""
+    path = "/cluster/tasks"
+    return survey_parse.parse_tasks(await member.get(path), online, asked(member, path))
+
+
+async def read_ha_services(member: Member, ha_reply: object = None) -> tuple[HaService, ...]:
+    """Return the HA services. `ha_reply` is what `member` has just said."""
+    return survey_parse.parse_ha_services(ha_reply or await member.get(HA_STATUS), asked(member, HA_STATUS))
+
+
+async def read_ha_maintenance(member: Member) -> frozenset[str]:
+    path = "/cluster/ha/status/manager_status"
+    return survey_parse.parse_ha_maintenance(await member.get(path), asked(member, path))
+
+
+async def read_ha_rules(member: Member) -> tuple[HaRule, ...]:
+    rules, groups = await read_rule_replies(member)
+    found = survey_parse.parse_ha_rules(rules, asked(member, "/cluster/ha/rules"))
+    return found + survey_parse.parse_ha_groups(groups, asked(member, "/cluster/ha/groups"))
+
+
+async def read_rule_replies(member: Member) -> tuple[object, object]:
+    """PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups."""
+    try:
+        rules = await member.get("/cluster/ha/rules")
+    except MemberRefused as exc:
+        if exc.status != 501:
+            raise
+        return [], await member.get("/cluster/ha/groups")
+    try:
+        return rules, await member.get("/cluster/ha/groups")
+    except MemberRefused:
+        return rules, []
+
+
+async def read_certificate(read: Reader, node: str, listed: str, found: dict[str, Certificate]) -> None:
+    """Read when the certificate ends. `listed` is its fingerprint in the list of nodes, or empty."""
+    path = f"/nodes/{quote(node, safe='')}/certificates/info"
+
+    async def look() -> None:
+        data = await read.member.get(path)
+        fingerprint, not_after = survey_parse.parse_served_certificate(data, asked(read.member, path))
+        if listed or fingerprint:
+            found[node] = Certificate(node=node, fingerprint=listed or fingerprint, not_after=not_after)
+
+    await read.field("certificates", look)
+
+
+async def read_release(read: Reader, node: str, found: dict[str, str]) -> None:
+    path = f"/nodes/{quote(node, safe='')}/version"
+
+    async def look() -> None:
+        data = await read.member.get(path)
+        found[node] = parse(survey_parse.VersionRow, data, asked(read.member, path)).version
+
+    await read.field("releases", look)
+
+
+async def read_processor(read: Reader, node: str, found: dict[str, Processor]) -> None:
+    """A failure does not make the survey incomplete: the processor is unknown then.
+
+    `host-arch` in /cluster/resources would need fewer requests, but older releases omit it on ARM too.
+    """
+    path = f"/nodes/{quote(node, safe='')}/status"
+    async with read.limit:
+        with suppress(ClusterFailed):
+            machine = survey_parse.parse_machine(await read.member.get(path), asked(read.member, path))
+            if machine in BY_UNAME:
+                found[node] = BY_UNAME[machine]

@@ -1,0 +1,50 @@
+"""The SSH host keys of cluster members.
+
+Hosts that provd installed have reported their keys. The key of any other member is pinned at the first
+connection, which reveals only a public key and changes only that machine. Afterwards, other keys are
+rejected.
+"""
+
+from provd.config.provisioning import SshSection
+from provd.domain.activity import Event, NewActivity
+from provd.store import hosts
+from provd.store.cluster import nodes
+from provd.store.cluster.nodes import RememberedMember
+from provd.store.database import Db
+from provd.store.host_changes import Fleet
+from provd.system.ssh import learn_host_key
+
+
+class MemberKeys:
+    def __init__(self, fleet: Fleet, ssh: SshSection) -> None:
+        self._fleet = fleet
+        self._ssh = ssh
+
+    async def of(self, member: RememberedMember) -> tuple[str, ...]:
+        """Lines in the format of `.pub` files. Raises `SshFailed` if the first connection fails."""
+        if reported := self._fleet.store.read(lambda db: reported_keys(db, member)):
+            return reported
+        if member.ssh_host_keys:
+            return member.ssh_host_keys
+        key = await learn_host_key(member.address, self._ssh.port)
+        await self._fleet.store.write(lambda db: nodes.pin_host_keys(db, member.name, [key.line]))
+        await self._fleet.note(
+            NewActivity(
+                event=Event.CLUSTER_HOST_KEY_PINNED,
+                message=f"pinned the host key {key.fingerprint} of {member.name} at the first SSH connection;"
+                f" to accept another one, run `provd cluster forget {member.name}`",
+            )
+        )
+        return (key.line,)
+
+
+def reported_keys(db: Db, member: RememberedMember) -> tuple[str, ...]:
+    """Those that the host reported after its installation, if provd installed it."""
+    return next(
+        (
+            hosts.host_keys(db, host.id)
+            for host in hosts.everyone(db)
+            if str(host.ip) == member.address and host.hostname.lower() == member.name.lower()
+        ),
+        (),
+    )

@@ -1,0 +1,166 @@
+"""Returns the rescued guests of a host, or swaps their old volumes in. Only the owner starts it."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+from attrs import evolve
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, DeadlinePassed, Invalid, Reason, SshFailed
+from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.recovery.failback import Owed, RescuedGuest, ReturnOrders, Spare
+from provd.operations.context import Context, Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.step import Step, Undo
+from provd.proxmox.read.probe import ClusterView
+from provd.recovery.failback.execute import Homecoming
+from provd.recovery.failback.record import chosen
+from provd.recovery.failback.suspend import Surroundings
+from provd.store.database import Db
+from provd.store.guests import guest_progress, infrastructure_guests
+from provd.store.host_changes import Change
+from provd.store.recovery import failback
+
+
+def resolved(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
+    """With each guest and volume named. Raises `Invalid`, `NotFound` and `Conflict`."""
+    name, away = host.hostname, failback.of(db, host.id)
+    if unknown := set(orders.guests) - away.keys():
+        raise Invalid(f"guest {min(unknown)} does not wait for a return to {name}", "guests")
+    old = chosen(failback.old_volumes(db, host.id), orders.use_old, name)
+    if early := [one.guest.vmid for one in old if one not in failback.spares(db, host.id)]:
+        raise Conflict(f"return guest {early[0]} first, with `provd host return {name}`")
+    if len({(one.guest.vmid, one.volume.key) for one in old}) < len(old):
+        raise Invalid("name only one old volume for each disk of a guest", "use_old")
+    guests = orders.guests if orders.guests or old else tuple(away)
+    return ReturnOrders(guests=guests, use_old=tuple(one.volume.name for one in old))
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    orders = resolved(change.db, host, options.return_orders or ReturnOrders())
+    if orders == ReturnOrders():
+        raise Conflict(f"no rescued guest has to return to {host.hostname}")
+    failback.put_orders(change.db, operation.id, orders)
+    waiting = (GuestProgress(vmid, GuestStage.WAITING) for vmid in orders.guests)
+    guest_progress.put(change.db, operation.id, *waiting)
+    names = ", ".join([*(f"guest {vmid}" for vmid in orders.guests), *orders.use_old])
+    message = f"{operation.started_by} brings back {names}"
+    change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+def _records(context: Context) -> dict[int, RescuedGuest]:
+    return context.fleet.store.read(lambda db: failback.of(db, context.host_id))
+
+
+async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[str]:
+    def spares() -> list[Spare]:
+        """The return can change their names, and add others."""
+        found = context.fleet.store.read(lambda db: failback.spares(db, context.host_id))
+        return [spare for spare in found if spare.guest.vmid == vmid]
+
+    wanted = {
+        (spare.guest.at, spare.volume.key) for spare in spares() if any(map(spare.is_called, orders.use_old))
+    }
+    lacks: Sequence[str] = ()
+    if (record := _records(context).get(vmid)) is not None:
+        await Surroundings(context, vmid).put_back()
+    await _protect_old_volumes(context, vmid)
+    if record is not None and vmid in orders.guests and not record.is_swap:
+        lacks = await Homecoming(context, vmid).bring_home()
+    if old := [spare for spare in spares() if (spare.guest.at, spare.volume.key) in wanted]:
+        await Homecoming(context, vmid).use_old(old)
+    with suppress(ClusterFailed, SshFailed):  # The jobs stay listed, and the background job tries again.
+        await context.services.replication.resume(vmid)
+    return lacks
+
+
+async def _protect_old_volumes(context: Context, vmid: int) -> None:
+    """Once the guest is home, each of its jobs can turn towards them. Without a job, `make_way` is enough."""
+    services = context.services
+    for node, error in (await services.replication.resume(vmid)).items():
+        if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
+            raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
+
+
+async def _return(context: Context) -> str:
+    """Servers and provd's own guest come last, because their restart can interrupt the work."""
+    read, own, name = (
+        context.fleet.store.read,
+        context.services.protection.own_guest.last,
+        context.host.hostname,
+    )
+    orders, known = (
+        read(lambda db: failback.orders(db, context.operation.id)),
+        read(infrastructure_guests.get),
+    )
+    spares = read(lambda db: failback.spares(db, context.host_id))
+    vmids = {*orders.guests, *(one.guest.vmid for one in spares if any(map(one.is_called, orders.use_old)))}
+
+    async def show(vmid: int, stage: GuestStage, detail: str = "") -> None:
+        if vmid in orders.guests:
+            progress = GuestProgress(vmid, stage, detail=detail)
+            await context.fleet.change(lambda it: guest_progress.put(it.db, context.operation.id, progress))
+
+    problems, warnings = [], []
+    for vmid in sorted(
+        vmids, key=lambda it: (own is not None and it == own.vmid, bool(known.of_guest(it)), it)
+    ):
+        await show(vmid, GuestStage.MOVING)
+        try:
+            if lacks := await _serve(context, vmid, orders):
+                warnings.append(f"Guest {vmid}: {' '.join(lacks)}")
+                await context.report(Event.GUEST_WITHOUT_DISKS, warnings[-1], Level.WARNING)
+            await show(vmid, GuestStage.DONE, " ".join(lacks))
+        except (ClusterFailed, SshFailed, DeadlinePassed, Conflict) as exc:
+            problems.append(f"Guest {vmid}: {str(exc).removesuffix('.')}.")
+            await context.report(Event.GUEST_STAYS, problems[-1], Level.WARNING)
+            await show(vmid, GuestStage.FAILED, str(exc))
+    if read(lambda db: failback.spares(db, context.host_id)):
+        warnings.append(f"provd keeps old volumes until you choose: see `provd host volumes {name}`.")
+    if problems:
+        again = "Correct that, and try again."
+        if orders.guests:
+            again += f" To let a guest stay: `provd host return {name} --stay ID`."
+        raise ClusterFailed(" ".join(problems), advice=[*warnings, again])
+    return " ".join(warnings)
+
+
+async def _undo(context: Context) -> None:
+    for one in _records(context).values():
+        if one.owed != Owed() or one.is_swap:
+            with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
+                await Surroundings(context, one.vmid).put_back()
+
+
+def _explain(context: Context, reason: Reason) -> Reason:
+    if not (left := [str(one.owed) for one in _records(context).values() if one.owed != Owed()]):
+        return reason
+    advice = f"To put that right: `provd host return {context.host.hostname}`."
+    return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, advice])
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    yield "A migration or restart that has begun continues in Proxmox VE."
+    yield "The next return does what is left."
+
+
+RETURN_RESCUED = Step(
+    name="return_rescued",
+    title="Return the rescued guests",
+    do=_return,
+    undo=Undo(_undo, 120),
+    on_cancel=_on_cancel,
+)
+
+HOMECOMING = Definition(
+    phases=[Phase(State.READY, RETURN_RESCUED.title, [RETURN_RESCUED])],
+    on_start=_start,
+    explain=_explain,
+    names_leftovers=False,
+    warns=True,
+)

@@ -1,0 +1,194 @@
+"""Finds out why a volume has no recent copy, and on which storage a backup would survive its node."""
+
+from collections.abc import Mapping
+from datetime import timedelta
+
+from attrs import evolve, frozen
+
+from provd.cluster.dead_node.backup_listing import list_backups
+from provd.cluster.storage.location import backups_in
+from provd.domain.guests.recovery_options import Place
+from provd.domain.recovery.forecast.result import (
+    BackupPlace,
+    Cause,
+    Failure,
+    GuestForecast,
+    Origin,
+    Reason,
+    VolumeForecast,
+    Way,
+)
+from provd.proxmox.read.backup_jobs import BackupJob, read_jobs
+from provd.proxmox.read.guest_config import is_true
+from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.probe import NoAnswer
+from provd.recovery.forecast import backup_capacity
+from provd.recovery.forecast.after_failure import Aftermath
+from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.rescue.sources import backed_up
+
+OUTDATED = timedelta(days=8)
+"""A weekly job stays below this age. A guest that is off may have run an hour ago, but no template has."""
+AHEAD = timedelta(days=1)
+"""A copy can be made during a round, and the name of a backup has the local time of its node."""
+
+
+@frozen(eq=False)
+class Causes:
+    death: Death
+    ends: Mapping[Failure, Aftermath]
+    """When provd has brought back all that it can."""
+
+    async def explain(self, guest: GuestForecast) -> GuestForecast:
+        volumes = [evolve(one, cause=one.cause or await self._cause(guest, one)) for one in guest.volumes]
+        return evolve(guest, volumes=tuple(volumes))
+
+    async def backup_places(self) -> tuple[BackupPlace, ...]:
+        node, servers, found = self.death.node, self.death.today.servers, []
+        for one in self._storages(node):
+            name, parsed = one.storage, one.parsed()
+            inside = f", namespace {one.namespace}" if one.namespace else ""
+            place = BackupPlace(
+                storage=name,
+                kind=one.type,
+                location=f"{parsed.server}:{one.export or one.share or one.datastore}{inside}"
+                if parsed.server
+                else one.path,
+                survives=tuple([it for it in Failure if await self._survives(name, node, it)]),
+                servers=tuple(servers.candidates[vmid].label for vmid in sorted(servers.needed_for(name))),
+                is_encrypted=bool(one.encryption_key),
+            )
+            found.append(place)
+        return tuple(found)
+
+    async def _cause(self, guest: GuestForecast, volume: VolumeForecast) -> Cause | None:
+        today, stored = self.death.today, self.death.stricken[guest.vmid]
+        if volume.data_at is not None and volume.data_at - today.view.at > AHEAD:
+            return Cause(Reason.CLOCK)
+        can_change = not is_true(stored.config.settings.get("template"))
+        is_old = can_change and volume.data_at is not None and today.view.at - volume.data_at > OUTDATED
+        is_locked_in = (
+            guest.way is Way.BY_HAND
+            and volume.origin is Origin.BACKUP
+            and self._needs_node(guest.backup, stored)
+        )
+        if volume.is_saved and not is_old and not is_locked_in and guest.way is not Way.NONE:
+            return None
+        if guest.way is Way.NONE:
+            for one in await today.disks(stored):
+                if one.key == volume.key and one.place is Place.UNREACHABLE:
+                    return Cause(Reason.UNREAD, one.name.partition(":")[0])
+            if volume.is_saved:
+                return None
+        if volume.origin is Origin.UNKNOWN and (share := await self._absent_share(volume.name, stored)):
+            return Cause(Reason.UNREAD, share)
+        if not guest.runs and any(
+            (one.key, one.place) == (volume.key, Place.ABSENT) for one in await today.disks(stored)
+        ):
+            return Cause(Reason.MISSING)
+        if is_old and self._needs_node(volume.name, stored):
+            return None  # The gap is that of its server.
+        if volume.origin is Origin.REPLICA and (jobs := today.view.jobs_of(guest.vmid)):
+            job = min(jobs, key=lambda job: job.target != guest.target)
+            return Cause(Reason.REPLICATION, job.id, is_disabled=job.disabled)
+        if volume.is_unused:
+            return Cause(Reason.UNUSED)
+        if volume.key in backed_up(stored) and any(one.name == volume.name for one in stored.disks):
+            return await self._of_included(stored)
+        if served := await self._saved_into(stored, volume):
+            return Cause(Reason.HOLDS_BACKUPS, served)
+        for disk in backup_capacity.excluded(stored):
+            if disk.name == volume.name:
+                storage = (await self._why_no_backup(stored)).storage
+                if small := await backup_capacity.too_small_to_include(self.death, stored, disk, storage):
+                    return Cause(Reason.TOO_LARGE, small)
+                return Cause(Reason.EXCLUDED, storage=storage)
+        return Cause(Reason.OUTSIDE)
+
+    async def _of_included(self, guest: StoredGuest) -> Cause:
+        """Return the cause for a volume that a backup of the guest would have."""
+        cause = await self._why_no_backup(guest)
+        if cause.reason is Reason.JOB_WITHOUT_RESULT:
+            is_shared = cause.storage in (await self.ends[Failure.MACHINE].fate(guest)).guest.shares_id_on
+            return Cause(Reason.SHARED_ID, cause.storage, cause.storage) if is_shared else cause
+        if cause.storage and await backup_capacity.has_oversized_disk(self.death, guest, cause.storage):
+            return Cause(Reason.TOO_LARGE, cause.storage)
+        return cause
+
+    async def _why_no_backup(self, guest: StoredGuest) -> Cause:
+        today = self.death.today
+        listed, unread = await list_backups(today, guest)
+        safe = [one.storage for one in self._storages(guest.node) if await self._is_safe(one.storage, guest)]
+        usable = sorted(
+            set(safe).difference(unread), key=lambda one: (len(today.servers.needed_for(one)), one)
+        )
+        jobs = await self._jobs(guest)
+        # A script often enables a storage only while its server is awake.
+        disabled = [name for name, one in today.storages.items() if one.disable and name in unread]
+        if not any(one.enabled and one.storage in usable for one in jobs):
+            for name in (one.storage for one in jobs if one.enabled):
+                if name in disabled:
+                    return Cause(Reason.STORAGE_DISABLED, name)
+                if share := await self._absent_share(backups_in(name), guest):
+                    return Cause(Reason.UNREAD, share)
+        jobs = [one for one in jobs if one.storage in safe]
+        if job := min(
+            jobs, key=lambda one: (one.node not in ("", guest.node), not one.enabled), default=None
+        ):
+            if job.storage in unread:
+                return Cause(Reason.UNREAD, job.storage)
+            if job.node in ("", guest.node):
+                return Cause(
+                    Reason.JOB_WITHOUT_RESULT if job.enabled else Reason.JOB_DISABLED, job.id, job.storage
+                )
+            if job.enabled:
+                return Cause(Reason.JOB_ELSEWHERE, job.id, job.storage)
+        if safe and not usable:
+            return Cause(Reason.UNREAD, safe[0])
+        if disabled and not usable:
+            return Cause(Reason.STORAGE_DISABLED, disabled[0])
+        dying = next((name for one in listed if (name := one.volume.partition(":")[0]) not in safe), "")
+        if not usable:
+            return Cause(Reason.NO_STORAGE, dying)
+        return Cause(Reason.STORAGE_DIES if dying else Reason.NO_JOB, dying, usable[0])
+
+    async def _jobs(self, guest: StoredGuest) -> list[BackupJob]:
+        answer = await self.death.today.witnesses.ask(self.death.today.view.online, read_jobs)
+        return [] if isinstance(answer, NoAnswer) else answer.of(guest.vmid)
+
+    async def _saved_into(self, guest: StoredGuest, volume: VolumeForecast) -> str:
+        """The storage in that volume to which a job writes the backups of the guest itself."""
+        end = self.ends[Failure.MACHINE]
+        for name in (one.storage for one in await self._jobs(guest) if one.enabled):
+            if end.server_of(name, guest.node) == guest and any(
+                one.key == volume.key for one in end.holders(guest, name)
+            ):
+                return name
+        return ""
+
+    async def _absent_share(self, place: str, guest: StoredGuest) -> str:
+        return await self.ends[Failure.MACHINE].absent_share(place, guest.node)
+
+    def _storages(self, node: str) -> list[StorageDefinition]:
+        enabled = (one for one in self.death.today.storages.values() if not one.disable and one.is_on(node))
+        return sorted(
+            (one for one in enabled if "backup" in one.content.split(",")), key=lambda one: one.storage
+        )
+
+    def _needs_node(self, place: str, guest: StoredGuest) -> bool:
+        return bool(self.death.outage(self.death.stricken).why_dead(place, guest.node))
+
+    async def _is_safe(self, storage: str, guest: StoredGuest) -> bool:
+        """Two servers could each keep the backup of the other, so a server counts on none."""
+        if self.death.today.servers.of_guest(guest.vmid) and self._needs_node(storage, guest):
+            return False
+        if guest.node != self.death.node and not self.death.today.storages[storage].is_shared:
+            return False  # It would die with the guest's own node.
+        return (
+            await self.ends[Failure.MACHINE].left_of(backups_in(storage), guest.node)
+        ).origin is Origin.SHARED
+
+    async def _survives(self, storage: str, node: str, failure: Failure) -> bool:
+        end = self.ends[failure]
+        left = await end.left_of(backups_in(storage), node)
+        return left.origin not in (Origin.UNKNOWN, Origin.NOTHING) and not end.outage.why_dead(storage, node)

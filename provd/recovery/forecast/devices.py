@@ -1,0 +1,95 @@
+"""What a node has behind the devices and mappings of its guests, and what its backups leave out."""
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from enum import StrEnum
+from importlib.resources import files
+from pathlib import PurePosixPath
+
+from attrs import frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.host_os.apt.replies import named_facts
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import Run, StoredGuest
+from provd.proxmox.ssh.shell import shell
+
+_SCRIPT = files(__package__).joinpath("devices.sh").read_text()
+_STORAGE, _NVME, _DISPLAY, _USB = "0x01", "0x0108", "0x03", "0x0c03"
+"""The beginnings of PCI classes."""
+
+
+class Holder(StrEnum):
+    CONTROLLER = "the disks on the controller"
+    NVME = "the NVMe disk"
+    USB_DISK = "the USB disk"
+    USB_CONTROLLER = "any disks on the USB controller"
+    """The node cannot see what is plugged into it."""
+
+
+@frozen(kw_only=True)
+class Equipment:
+    classes: Mapping[str, str]
+    """Of the PCI devices, by address."""
+    usb_disks: frozenset[str]
+    """Their ports and their IDs."""
+    mappings: Mapping[str, Sequence[str]]
+    """The devices or the directory on this node, by names like `pci:hba`."""
+    excluded: tuple[str, ...]
+    """`exclude-path` of /etc/vzdump.conf. It counts in addition to that of a job."""
+
+    def holders(self, config: GuestConfig, key: str) -> Iterator[tuple[Holder, str]]:
+        """For one of `passed_through`. Each comes with its address."""
+        options, bus = config.options(key, "host"), "usb" if key.startswith("usb") else "pci"
+        named = self.mappings.get(f"{bus}:{options.get('mapping', '')}") or [options.get("host", "")]
+        for device in filter(None, ";".join(named).lower().replace("0x", "").split(";")):
+            if bus == "pci":
+                yield from self._at("0000:" * (device.count(":") < 2) + device)
+            elif device in self.usb_disks:
+                yield Holder.USB_DISK, device
+
+    def _at(self, device: str) -> Iterator[tuple[Holder, str]]:
+        """An address without a function means all of them. A graphics card can have a USB port."""
+        for address, kind in self.classes.items():
+            slot = address.partition(".")[0]
+            if device not in (address, slot):
+                continue
+            if kind.startswith(_STORAGE):
+                yield Holder.NVME if kind.startswith(_NVME) else Holder.CONTROLLER, address
+            elif kind.startswith(_USB) and not self.classes.get(f"{slot}.0", "").startswith(_DISPLAY):
+                yield Holder.USB_CONTROLLER, address
+
+
+def passed_through(config: GuestConfig) -> list[str]:
+    keys = (key for key in config.settings if re.fullmatch(r"(hostpci|usb)\d+", key))
+    return [key for key in keys if config.options(key, "host").get("host", "").lower() != "spice"]
+
+
+def volumes_at(guest: StoredGuest, pattern: str) -> set[str]:
+    """The keys of the volumes in which an excluded path can match."""
+    mounts = {PurePosixPath("/", guest.config.options(one.key).get("mp", "")): one.key for one in guest.disks}
+    top = PurePosixPath(re.sub(r"[^/]*[*?\[].*", "", pattern) if pattern.startswith("/") else "/")
+    above = [mounts[one] for one in (top, *top.parents) if one in mounts]
+    return {*above[:1], *(key for path, key in mounts.items() if path.is_relative_to(top))}
+
+
+async def read_equipment(run: Run, node: str) -> Equipment:
+    """On that node. Raises `ClusterFailed`."""
+    said = named_facts(await run(shell(_SCRIPT)))
+    mappings: dict[str, list[str]] = {}
+    for name, _, line in (one.partition(" ") for one in said["mapping"]):
+        # A description can be quoted, and have commas.
+        options = dict(re.findall(r'([\w-]+)=("(?:\\.|[^"])*"|[^,]*)', line.strip()))
+        if options.get("node", "").lower() == node.lower():
+            mappings.setdefault(name, []).append(options.get("path") or options.get("id", ""))
+    try:
+        excluded = tuple(path for line in said["excluded"] for path in shlex.split(line))
+    except ValueError as exc:
+        raise ClusterFailed("exclude-path in /etc/vzdump.conf has an open quote") from exc
+    return Equipment(
+        classes=dict(line.partition(" ")[::2] for line in said["pci"]),
+        usb_disks=frozenset(said["usb_disk"]),
+        mappings=mappings,
+        excluded=excluded,
+    )

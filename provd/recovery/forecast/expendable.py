@@ -1,0 +1,71 @@
+"""The owner marks a guest or a volume as expendable, or takes that back."""
+
+from attrs import evolve
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import Invalid, NotFound
+from provd.domain.recovery.forecast.expendable import Mark, guests_in, identity_of
+from provd.domain.recovery.forecast.result import GuestForecast, VolumeForecast
+from provd.domain.text.wording import listed
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.store.recovery import forecast
+
+
+async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
+    """`volume` is its key or its name. Raises `NotFound` and `Invalid`."""
+
+    def write(change: Change) -> None:
+        guest, old = _guest(change.db, vmid), forecast.record(change.db)
+        whole = Mark(vmid=vmid, name=guest.name, identity=identity_of(guest), by=by, at=change.at)
+        new = dict.fromkeys(
+            evolve(whole, key=part.key, volume=part.name) if part else whole
+            for part in ([None] if volume is None else _volumes(guest, volume))
+            if not any(one.covers(guest, part) for one in old.marks)
+        )
+        forecast.put_record(change.db, evolve(old, marks=(*old.marks, *new)))
+        for one in new:
+            note(change, f"{by} marked {one.label} as expendable.")
+
+    await fleet.change(write)
+
+
+async def unmark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
+    """Without `volume`, all marks of the guest. Raises `NotFound`."""
+
+    def write(change: Change) -> None:
+        old = forecast.record(change.db)
+        ended = [one for one in old.marks if one.vmid == vmid and volume in (None, one.key, one.volume)]
+        if not ended:
+            raise NotFound(f"guest {vmid} has no such mark. `provd recovery expendable` lists all")
+        forecast.put_record(change.db, evolve(old, marks=tuple(one for one in old.marks if one not in ended)))
+        for one in ended:
+            note(change, f"{by} no longer counts {one.label} as expendable.")
+
+    await fleet.change(write)
+
+
+def note(change: Change, message: str) -> None:
+    change.note(NewActivity(event=Event.FORECAST_MARKED, message=message))
+
+
+def _guest(db: Db, vmid: int) -> GuestForecast:
+    newest_first = sorted(forecast.everyone(db).values(), key=lambda one: one.at, reverse=True)
+    if (found := next((one for one in guests_in(newest_first) if one.vmid == vmid), None)) is None:
+        raise NotFound(
+            f"the last forecast has no guest {vmid}. If it is new, run `provd recovery check` first"
+        )
+    return found
+
+
+def _volumes(guest: GuestForecast, wanted: str) -> list[VolumeForecast]:
+    """A directory can be mounted twice."""
+    found = [one for one in guest.volumes if wanted in (one.key, one.name)]
+    if not found:
+        choices = listed([f"{one.key} ({one.name})" for one in guest.volumes], 20) or "none"
+        raise Invalid(
+            f"{guest.label} has no volume {wanted[:80]!r}. The last forecast saw {choices}", "volume"
+        )
+    if len(names := sorted({one.name for one in found})) > 1:
+        raise Invalid(f"{guest.label} has {wanted} more than once. Name one of {listed(names, 20)}", "volume")
+    return found

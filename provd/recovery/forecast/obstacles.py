@@ -1,0 +1,135 @@
+"""Turns what the plans would refuse into steps that the owner can take while the node still runs."""
+
+from collections.abc import Iterator, Mapping
+
+from provd.domain.checks import Check, Result
+from provd.domain.guests.recovery_options import MissingRoom
+from provd.domain.recovery.forecast.result import Effect, GuestForecast, Severity, Way
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.recovery.rescue import PlannedGuest, RescuePlan
+from provd.domain.text.wording import listed
+from provd.provisioning.manual_install.sheet.offer import stops_network_boot, usb_stick
+from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.replace.checks import QUORUM, run_replacement_checks
+from provd.recovery.replace.facts import ReplacementFacts
+from provd.recovery.rescue.facts import RescueFacts
+from provd.recovery.rescue.sources import copies
+
+_PASSING = frozenset({"ha", "host", "provd"})
+"""The wait for HA and for another operation ends by itself, and provd's own guest is dead by then."""
+_SHOWN_APART = frozenset({"guests", QUORUM})
+_ANSWERED_THEN = frozenset({"disks", "protection"})
+"""These cannot be overridden, but the owner only has to say a word."""
+_MOVE_QDEVICE = (
+    "Put the QDevice on a machine that needs no node, like a NAS or a Raspberry Pi: run "
+    "`pvecm qdevice remove`, and then `pvecm qdevice setup ADDRESS`."
+)
+
+
+def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> Iterator[Effect]:
+    report = run_replacement_checks(facts)
+    lacks_votes = any(one.name == QUORUM for one in report.blockers)
+    for one in report.checks:
+        if one.name in _PASSING | _SHOWN_APART or (lacks_votes and one.name == "joining"):
+            continue
+        if one.name == "snapshot" and one.result is not Result.OK:
+            advice = f"Run `provd host saved-settings {facts.name} --take`, which also says why it fails."
+            if facts.newest is not None and facts.newest.facts.half_restored:
+                advice = f"Finish the steps that `provd host unfinished {facts.name}` shows. {advice}"
+            severity = Severity.OBSTACLE if one.blocks else Severity.NOTE
+            yield Effect(name=one.name, severity=severity, message=one.message, advice=advice)
+        elif one.name == "qdevice" and loses_qdevice and one.blocks and not one.needs_consent:
+            if facts.cluster is not None and facts.cluster.quorate:  # Otherwise `of_quorum` says it.
+                message = f"The QDevice fails with {facts.node}, and a replacement needs it back first."
+                yield Effect(name=one.name, severity=Severity.NOTE, message=message, advice=_MOVE_QDEVICE)
+        elif one.name == "settings" and one.result is not Result.OK:
+            yield Effect(name=one.name, severity=Severity.NOTE, message=one.message)
+        elif one.blocks and (one.name != "protection" or facts.host.protected):
+            yield _of_refusal(one, facts)
+
+
+def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
+    if check.needs_consent or check.name in _ANSWERED_THEN:
+        return Effect(name=check.name, severity=Severity.NOTE, message=check.message)
+    severity, advice = Severity.OBSTACLE if check.final else Severity.NOTE, check.advice
+    if stops_network_boot(check):
+        advice = f"{advice.removesuffix(usb_stick(facts.newcomer)).strip()} A USB stick works without this."
+        severity = Severity.NOTE
+    elif check.result is Result.UNKNOWN:
+        severity = Severity.UNKNOWN
+    advice = advice.strip() or "Run `provd cluster check`."
+    return Effect(name=check.name, severity=severity, message=check.message, advice=advice, href=check.href)
+
+
+def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
+    cluster, before = death.afterwards.cluster, death.survey.cluster
+    if cluster is None or before is None or cluster.quorate:
+        return
+    message = f"Without {death.node}, the cluster has no quorum, so no guest can start."
+    active = {one.node for one in death.survey.ha_services or () if one.state != "ignored"}
+    if fenced := sorted(active.intersection(death.survivors)):
+        message += f" HA resets {listed(fenced)} after a minute, which stops the guests there too."
+    if death.takes_qdevice:
+        message += f" The QDevice fails with {death.node}."
+        advice = _MOVE_QDEVICE
+    elif missing := [*before.offline, *([] if before.qdevice_online else ["the QDevice"])]:
+        advice = f"Bring {listed(missing)} back. {MAY_STAY_OFF}."
+    elif len({one.votes for one in before.nodes}) > 1:
+        advice = "Give each node one vote in corosync.conf. With an even number of nodes, add a QDevice."
+    else:
+        advice = "Add a QDevice on another machine with `pvecm qdevice setup ADDRESS`."
+    if plan.lowers_votes:
+        advice += " Otherwise the rescue asks whether it may lower the expected votes."
+    severity = Severity.OBSTACLE if plan.is_blocked else Severity.NOTE
+    yield Effect(name=QUORUM, severity=severity, message=message, advice=advice)
+
+
+def homeless(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
+    """The guests that have a copy, but that no other node takes."""
+    coming = [one.vmid for one in plan.guests if one.target]
+    unplaced = (one for one in facts.guests if one.vmid not in coming)
+    with_copy = {one.vmid for one in unplaced if copies(facts, one, coming, coming)}
+    return [one for one in plan.guests if one.vmid in with_copy]
+
+
+def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    for row in homeless(facts, plan):
+        if (guest := guests[row.vmid]).way is not Way.NONE:
+            yield Effect(
+                name="room",
+                severity=Severity.OBSTACLE if guest.way is Way.BY_HAND else Severity.NOTE,
+                message=f"A rescue leaves guest {guest.label} behind. {row.message}",
+                advice="Give another node what it lacks, or give guests less memory.",
+                guests=(row.vmid,),
+            )
+    for one in facts.guests:
+        if advice := one.guest.restore_obstacle:
+            message = "provd could not restore a backup."
+            yield Effect(
+                name="restore", severity=Severity.OBSTACLE, message=message, advice=advice, guests=(one.vmid,)
+            )
+    for check in (one for one in plan.checks if one.name == "unread"):
+        yield Effect(name=check.name, severity=Severity.NOTE, message=check.message)
+
+
+def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    for vmid, missing in short.items():
+        yield Effect(
+            name="restore room",
+            severity=Severity.OBSTACLE if missing.is_known else Severity.NOTE,
+            message=f"Guest {guests[vmid].label} may stay off. {missing.message}",
+            advice=missing.advice if missing.is_known else "",
+            guests=(vmid,),
+        )
+
+
+def of_other_guests(death: Death, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    if others := [one for one in guests.values() if one.node != death.node and one.runs]:
+        names = listed([f"{one.label} on {one.node}" for one in others], 20)
+        message = f"These guests stop too, because their disks or shares need {death.node}: {names}."
+        yield Effect(
+            name="other guests",
+            severity=Severity.NOTE,
+            message=message,
+            guests=tuple(one.vmid for one in others),
+        )

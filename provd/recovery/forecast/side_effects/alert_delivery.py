@@ -1,0 +1,78 @@
+"""Whether the owner would hear that a node has died. Silence costs time, but no data."""
+
+from collections.abc import Iterator
+
+from provd.domain.guests.infrastructure_guests import NETWORK, Role, Service, literal
+from provd.domain.recovery.forecast.result import Effect, Severity
+from provd.recovery.forecast.side_effects.downtime import Downtime, is_on_internet
+from provd.recovery.forecast.side_effects.network import lost_by_provd
+from provd.recovery.forecast.side_effects.own_facts import Destination, OwnFacts
+
+_TARGET = "On the page Settings, add a target on the internet, like ntfy.sh, with the event `attention`."
+_HEARTBEAT = (
+    "Create a check at a heartbeat service on the internet, like healthchecks.io, and enter its URL on the "
+    "page Settings."
+)
+
+
+def of_alarm(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
+    node, stops = downtime.node, own.stops_in(downtime)
+    reasons = {name: _why_unreached(one, downtime) for name, one in own.targets.items()}
+    if not stops and not all(reasons.values()):
+        return
+    each = "; ".join(f"the target {name} {why}" for name, why in reasons.items())
+    cause = "provd stops with it" if stops else each or "no notification target gets provd's alarms"
+    silence = f"You may not hear that {node} has died: {cause}"
+    if stops or _why_unreached(Destination(), downtime):
+        if why := _why_no_heartbeat(own, downtime):
+            yield _effect(f"{silence}, and {why}.", _HEARTBEAT, "/settings#heartbeat")
+        else:
+            yield _effect(f"Only the heartbeat service would tell you that {node} has died: {cause}.")
+    elif reasons:
+        yield _effect(f"{silence}.", _TARGET, "/settings")
+    else:
+        yield _effect(f"You would not hear that a node has died: {cause}.", _TARGET, "/settings")
+
+
+def _why_no_heartbeat(own: OwnFacts, downtime: Downtime) -> str:
+    """A service at home needs the internet for its own alarm. Empty: it raises one."""
+    if own.heartbeat is None:
+        return "there is no heartbeat"
+    if (server := own.heartbeat.server) is None:
+        return ""
+    if own.heartbeat.is_beside_provd:
+        return "the heartbeat service runs on provd's own machine"
+    why = _why_off(server, downtime) or (
+        "" if is_on_internet(server) else _why_unreached(Destination(), downtime)
+    )
+    return why and f"the heartbeat service {why}"
+
+
+def _why_unreached(target: Destination, downtime: Downtime) -> str:
+    """Empty: provd reaches it. provd repeats a message, so a restart by HA only delays that."""
+    roles = list[Role](NETWORK)
+    if (server := target.server) is not None:
+        if target.is_beside_provd:
+            return ""
+        if why := _why_off(server, downtime):
+            return why
+        if server.via and (router := downtime.stopped(Service(role=Role.GATEWAY, host=server.via))):
+            return f"needs the gateway, {router}"
+        roles = [Role.GATEWAY] * is_on_internet(server) + [Role.NAME_SERVER] * (not literal(server.host))
+    lost = (f"needs the {role.noun}, {name}" for role in roles if (name := lost_by_provd(downtime, role)))
+    return next(lost, "")
+
+
+def _why_off(server: Service, downtime: Downtime) -> str:
+    if machine := downtime.stopped(server):
+        return f"stops with {machine}"
+    # Its address can be that of a reverse proxy, and then only its name tells.
+    guests = downtime.servers.candidates.values()
+    named = [one.vmid for one in guests if server.label and one.name.lower() == server.label]
+    if behind := downtime.off.intersection(named):
+        return f"seems to run in {downtime.names(behind)}"
+    return "is on a machine that provd cannot identify" if downtime.may_hide(server) else ""
+
+
+def _effect(message: str, advice: str = "", href: str = "") -> Effect:
+    return Effect(name="alarm", severity=Severity.NOTE, message=message, advice=advice, href=href)

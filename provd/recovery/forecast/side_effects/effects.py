@@ -1,0 +1,101 @@
+"""Derives from the fates of the guests what else stops."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from provd.baremetal.protection import runs_provd
+from provd.domain.hosts import Host
+from provd.domain.recovery.forecast.result import Effect, GuestForecast, Origin, Severity, Way
+from provd.domain.text.wording import listed
+from provd.host_os.restore.network import uses_open_vswitch
+from provd.recovery.forecast.assume_dead import Death
+from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
+from provd.recovery.forecast.side_effects.downtime import Downtime
+from provd.recovery.forecast.side_effects.network import of_download, of_network
+from provd.recovery.forecast.side_effects.own_facts import OwnFacts
+from provd.recovery.forecast.side_effects.own_service import OUTLIVE_THE_NODE, of_provd, of_unwatched_replicas
+from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_servers
+
+
+def what_else_stops(
+    own: OwnFacts, host: Host, death: Death, guests: Mapping[int, GuestForecast]
+) -> Iterator[Effect]:
+    cluster = death.survey.cluster
+    assert cluster is not None, "a node is in a cluster"
+    restarted = _restarted(death, guests)
+    from_replicas = [vmid for vmid in restarted if guests[vmid].origin is Origin.REPLICA]
+    astray = tuple(one for one in sorted(restarted) if _may_miss_replica(death, guests[one]))
+    restarted = restarted.difference(astray)
+    downtime = Downtime(
+        node=death.node,
+        addresses=death.today.dead.addresses,
+        others=cluster.without_node(death.node).nodes,
+        servers=death.today.servers,
+        off=frozenset(death.stricken) - death.stopped - restarted,
+        restarted=restarted,
+        saved=frozenset(vmid for vmid, one in guests.items() if one.way is not Way.NONE),
+        runs_provd=runs_provd(host),
+    )
+    if astray:
+        yield _of_missed_replicas(own, downtime, [guests[vmid] for vmid in astray])
+    yield from of_network(downtime)
+    yield from _of_downloads(death, downtime, guests)
+    yield from of_hidden_servers(downtime, guests.values())
+    yield from of_provd(own, downtime)
+    yield from of_unwatched_replicas(own, downtime, from_replicas)
+    yield from of_alarm(own, downtime)
+
+
+def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
+    """Return that HA can miss these replicas. Only a running provd makes it safe that HA finds them."""
+    advice = (
+        "Replicate it to each other node, or keep it on the nodes with a replica under "
+        "Datacenter > HA in Proxmox VE."
+    )
+    vmids = tuple(guest.vmid for guest in guests)
+    would_restart_provd = own.guest is not None and own.guest.vmid in vmids and not downtime.runs_provd
+    return Effect(
+        name="ha replica",
+        severity=Severity.NOTE,
+        message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
+        "Such a guest stays off until a rescue.",
+        advice=advice if would_restart_provd or not own.stops_in(downtime) else OUTLIVE_THE_NODE,
+        guests=vmids,
+    )
+
+
+def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    """Yield what the new system lacks without its router. It needs its bridges before it can start one."""
+    advice = "Keep a spare router or DNS server at hand."
+    if death.survivors:
+        advice += " Or give that guest a backup or replica from which another node can run it."
+    if (settings := death.today.dead.settings) is not None and uses_open_vswitch(settings):
+        rescued = [vmid for vmid, guest in guests.items() if guest.way is Way.RESCUE]
+        yield from of_download(downtime, "its network with Open vSwitch", rescued, advice)
+    if death.survey.cluster is not None and death.survey.cluster.qdevice_votes:
+        yield from of_download(downtime, "its QDevice client", downtime.saved, advice)
+
+
+def _restarted(death: Death, guests: Mapping[int, GuestForecast]) -> frozenset[int]:
+    """HA needs quorum, restores no backup, drops no device, and does not wait for a storage server."""
+    cluster, rules = death.afterwards.cluster, death.survey.ha_rules
+    if cluster is None or not cluster.quorate or rules is None:
+        return frozenset()
+    return frozenset(
+        one.vmid
+        for one in death.survey.ha_services or ()
+        if one.state == "started"
+        and (guest := guests.get(one.vmid)) is not None
+        and guest.way is Way.RESCUE
+        and not (guest.backup or guest.without or guest.after)
+        and all(rule.allows(guest.target) for rule in rules if one.sid in rule.binds)
+    )
+
+
+def _may_miss_replica(death: Death, guest: GuestForecast) -> bool:
+    """HA does not know of replicas. Only a strict rule names its guests here, so any other one may count."""
+    bare = set(death.survivors) - {one.target for one in death.today.view.jobs_of(guest.vmid)}
+    if guest.origin is not Origin.REPLICA or not bare:
+        return False
+    sids = {f"{kind}:{guest.vmid}" for kind in ("vm", "ct")}
+    rules = (one for one in death.survey.ha_rules or () if not one.binds or sids.intersection(one.binds))
+    return not any(one.allows(guest.target) and not any(map(one.allows, bare)) for one in rules)

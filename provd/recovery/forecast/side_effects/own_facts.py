@@ -1,0 +1,91 @@
+"""Reads where provd, its copies and the receivers of its alarms are."""
+
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from ipaddress import ip_address
+from pathlib import Path
+
+from attrs import Factory, frozen
+
+from provd.admin.self_backup import directory
+from provd.admin.self_backup.survival import is_recent
+from provd.admin.self_backup.write import Copies
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import StoreError
+from provd.domain.guests.infrastructure_guests import Role, Service, literal
+from provd.domain.notifications import Topic
+from provd.monitoring.infrastructure_guests.probe import locate
+from provd.monitoring.notifications.destinations import server_in
+from provd.proxmox.read.probe import NoAnswer, Witnesses
+from provd.recovery.forecast.side_effects.downtime import Downtime
+from provd.store.admin.self_backup import Kind, Place
+from provd.store.database import now
+from provd.system.own_machine import is_own
+
+
+@frozen
+class Destination:
+    """Without a server, it is a service on the internet. No message names the server: it can be a secret."""
+
+    server: Service | None = None
+    is_beside_provd: bool = False
+
+
+@frozen(kw_only=True)
+class OwnFacts:
+    guest: Guest | None = None
+    doubt: str = ""
+    """As in `OwnGuest`."""
+    makes_copies: bool = False
+    has_declined: bool = False
+    copies: Sequence[Place] = ()
+    """The recent ones that are not on provd's own machine."""
+    share: Destination = Destination()
+    """The server of the directory among them."""
+    targets: Mapping[str, Destination] = Factory(dict)
+    """Those that get alarms, by name."""
+    heartbeat: Destination | None = None
+
+    def stops_in(self, downtime: Downtime) -> bool:
+        return downtime.runs_provd or (self.guest is not None and self.guest.vmid in downtime.off)
+
+
+async def read_own_facts(copies: Copies, witnesses: Witnesses, online: Sequence[str]) -> OwnFacts:
+    """One node looks all names up, because it also sees which network cards have those addresses."""
+    notifier, beat = copies.contents.notifier, copies.contents.config.heartbeat.url
+    targets = {
+        name: server_in(one.url) for name, one in notifier.targets.items() if Topic.ATTENTION in one.topics
+    }
+    heartbeat = server_in(beat) if beat is not None else None
+    places = [one for one in copies.places if is_recent(one, now()) and not one.is_offline]
+    places = [one for one in places if one.is_elsewhere or one.kind is Kind.NODE]
+    share = None
+    if any(one.kind is Kind.DIRECTORY for one in places):
+        with suppress(StoreError):
+            share = await directory.read_server(Path(copies.state.directory))
+    hosts = sorted({one for one in (*targets.values(), heartbeat, share) if one and not _is_own(one)})
+    asked = tuple(Service(role=Role.STORAGE if one == share else None, host=one) for one in hosts)
+    found = await witnesses.ask(online, locate, "", asked)
+    located = dict(zip(hosts, asked if isinstance(found, NoAnswer) else found, strict=False))
+
+    def destination(host: str | None) -> Destination:
+        if host == "":
+            return Destination()
+        server = located.get(host or "") or Service(role=None, host=host or "")
+        return Destination(server, is_beside_provd=any(map(_is_own, server.names)))
+
+    return OwnFacts(
+        guest=copies.connection.own_guest.last,
+        doubt=copies.connection.own_guest.doubt,
+        makes_copies=copies.key is not None,
+        has_declined=copies.state.declined,
+        copies=places if copies.key is not None else (),
+        share=destination(share),
+        targets={name: destination(host) for name, host in targets.items()},
+        heartbeat=destination(heartbeat) if beat is not None else None,
+    )
+
+
+def _is_own(host: str) -> bool:
+    address = literal(host)
+    return host in ("localhost", "127.0.0.1", "::1") or bool(address and is_own(ip_address(address)))

@@ -1,0 +1,100 @@
+"""Whether provd stops with a node, and from what it comes back."""
+
+from collections.abc import Collection, Iterator
+from functools import partial
+
+from provd.domain.recovery.forecast.result import Effect, Severity
+from provd.proxmox.read.own_guest import NAME_IT
+from provd.recovery.forecast.side_effects.downtime import Downtime
+from provd.recovery.forecast.side_effects.own_facts import OwnFacts
+from provd.store.admin.self_backup import Kind, Place
+
+_effect = partial(Effect, name="provd")
+UNWATCHED = "unwatched replica"
+OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest that HA restarts."
+_DOWNLOAD = "Download a copy to another machine each month, on the page Recovery."
+
+
+def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
+    if own.stops_in(downtime):
+        yield _stopped(own, downtime)
+    elif own.guest is not None and own.guest.vmid in downtime.restarted:
+        message = f"provd runs in guest {own.guest.label}, which HA restarts on another node."
+        yield Effect(name="provd restarts", severity=Severity.NOTE, message=message)
+    elif own.doubt:
+        message = f"provd cannot tell whether it would stop with a node: {own.doubt}."
+        yield Effect(name="own guest", severity=Severity.UNKNOWN, message=message, advice=NAME_IT)
+
+
+def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
+    """Yield that nothing pauses the jobs of the guests whose `replicas` HA starts while provd is down."""
+    node = downtime.node
+    if replicas and own.stops_in(downtime):
+        yield Effect(
+            name=UNWATCHED,
+            severity=Severity.OBSTACLE,
+            message=f"HA starts the replica of {downtime.names(replicas)} while provd is down. If {node} "
+            f"returned first, replication would overwrite the newer data on {node}.",
+            advice=f"{OUTLIVE_THE_NODE} Until then, recover provd before you start {node} again.",
+            guests=tuple(sorted(replicas)),
+        )
+    elif replicas and own.guest is not None and own.guest.vmid in downtime.restarted:
+        yield Effect(
+            name="briefly unwatched replica",
+            severity=Severity.NOTE,
+            message=f"HA starts the replica of {downtime.names(replicas)} while provd restarts. If {node} "
+            f"returned in that moment, replication would overwrite the newer data on {node}.",
+            advice="To rule that out, run provd outside the cluster.",
+            guests=tuple(sorted(replicas)),
+        )
+
+
+def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
+    where = _where(own, downtime)
+    fates = {one: _survives(own, downtime, one) for one in own.copies}
+    if left := [_name(one) for one, survives in fates.items() if survives]:
+        step = f"Recover it on another machine first, with its recovery key and {left[0]}."
+        return _effect(severity=Severity.NOTE, message=f"{where} {step}")
+    if None in fates.values():
+        message = f"{where} It cannot tell whether the server of the directory with its copies stops too."
+        return _effect(severity=Severity.UNKNOWN, message=message, advice=_DOWNLOAD)
+    message = f"{where} No recent copy of it could be read then"
+    if own.guest is not None and own.guest.vmid in downtime.saved:
+        severity = Severity.NOTE if own.has_declined else Severity.OBSTACLE
+        message += ", so you would have to bring that guest back by hand."
+    else:
+        severity = Severity.LOSS
+        message += ", so the saved settings of all nodes would be lost."
+    return _effect(severity=severity, message=message, advice=_advice(own, downtime))
+
+
+def _where(own: OwnFacts, downtime: Downtime) -> str:
+    node, guest = downtime.node, own.guest
+    if downtime.runs_provd or guest is None:
+        return f"provd runs on {node}, and stops with it."
+    if guest.node.lower() == node.lower():
+        return f"provd runs in guest {guest.label}, and stops with {node}."
+    return f"provd runs in guest {guest.label} on {guest.node}, which loses its disks with {node}."
+
+
+def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
+    """Whether it can be read before anything is rescued. None: that is unknown."""
+    if copy.kind is Kind.NODE:
+        return copy.name.lower() != downtime.node.lower()
+    if copy.kind is Kind.FILE or own.share.server is None:
+        return True
+    if own.share.is_beside_provd or downtime.stopped(own.share.server):
+        return False
+    return None if downtime.may_hide(own.share.server) else True
+
+
+def _name(copy: Place) -> str:
+    return "the copy that you have downloaded" if copy.kind is Kind.FILE else f"the copy on {copy.name}"
+
+
+def _advice(own: OwnFacts, downtime: Downtime) -> str:
+    turn_on = "" if own.makes_copies else "Turn on copies and save the recovery key: `provd recovery on`."
+    if any(one.online for one in downtime.others):
+        return turn_on or "Run `provd recovery copy`. If that fails, `provd recovery status` says why."
+    share = "Or name a directory on a NAS outside the cluster: `provd recovery directory PATH`."
+    return f"{turn_on} {_DOWNLOAD} {share}".lstrip()

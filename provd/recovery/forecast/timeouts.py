@@ -1,0 +1,35 @@
+"""Keeps a storage that hangs from using up a round, and from leaving a stuck process on every node."""
+
+from collections import defaultdict
+
+import trio
+from attrs import Factory, frozen
+
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.probe import RunOn
+from provd.system.ssh import Completed
+
+SLOW_SECONDS = 5.0
+MOST_WAITS = 3
+
+
+@frozen(eq=False)
+class Patience:
+    """For one round. No other node gets a command that has failed slowly on several, and worked on none."""
+
+    run_on: RunOn
+    _hung: defaultdict[str, set[str]] = Factory(lambda: defaultdict(set))
+    _worked: set[str] = Factory(set)
+
+    async def run(self, node: str, command: str) -> Completed:
+        """Raises `SshFailed` and `ClusterFailed`."""
+        if len(hung := self._hung[command]) >= MOST_WAITS and command not in self._worked:
+            raise ClusterFailed(f"it was not asked, because {len(hung)} other nodes did not answer in time")
+        began = trio.current_time()
+        try:
+            if (done := await self.run_on(node, command)).exit_status == 0:
+                self._worked.add(command)
+            return done
+        finally:
+            if trio.current_time() - began >= SLOW_SECONDS:
+                hung.add(node)

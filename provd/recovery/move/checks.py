@@ -1,0 +1,102 @@
+"""Whether a running node can be switched off for its move. The replacement checks the new hardware later."""
+
+from attrs import evolve
+
+from provd.cluster.final_backup.checks import LEFT_OUT
+from provd.cluster.ok_to_stop import conditions
+from provd.domain.checks import Check, Result, impossible, ok, warning
+from provd.domain.recovery.move import Move
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.provisioning.preflight.checks import (
+    ceph,
+    cluster,
+    installation,
+    old_system,
+    only_node,
+    own_machine,
+    quorum,
+    restore,
+    workload,
+)
+from provd.provisioning.preflight.facts import Facts, listed
+from provd.provisioning.preflight.run import PreflightReport
+from provd.updates.checks import running_member
+
+LEFT_BEHIND = ("settings", "backups", "keys", "shares", LEFT_OUT)
+"""The checks that find data which only the old disk will have."""
+
+
+def disks(facts: Facts) -> Check:
+    system = listed([one.detailed for one in facts.disk_selection.chosen]) or "its system disk"
+    message = f"provd erases nothing. The new system does without {system}."
+    if data := [one.detailed for one in facts.disks or () if one.contents and not one.system]:
+        message += f" provd neither copies nor backs up what is on {listed(data, 12)}."
+        return warning("disks", message, advice="For another machine, move those disks to it.")
+    return ok("disks", message)
+
+
+def others(facts: Facts) -> Check | None:
+    if facts.rest is None or not facts.rest.offline:
+        return None
+    message = f"The replacement needs all other nodes, but these are offline: {listed(facts.rest.offline)}."
+    return impossible("members", message, advice=f"Start them first, or replace a dead one. {MAY_STAY_OFF}.")
+
+
+CHECKS = (
+    installation.protection,
+    cluster.reached,
+    disks,
+    others,
+    workload.own_guest,
+    own_machine.unknown_place,
+    only_node.cluster,
+    only_node.dhcp,
+    only_node.way_to_provd,
+    ceph.osds,
+    old_system.system,
+    old_system.keys,
+    workload.backups,
+    restore.settings,
+    restore.script,
+    quorum.joining,
+)
+
+
+def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) -> Check:
+    name = facts.name
+    if earlier is not None and facts.busy is None:
+        advice = f"Go on with `provd host replace {name}`, or go back with `provd host move {name} --back`."
+        return impossible("move", f"The move of {name} is already prepared.", advice=advice)
+    if facts.still_member:
+        return cluster.reached(facts)
+    if not (member := running_member(facts)).blocks and is_half_restored:
+        advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."
+        return impossible("move", f"{name} has not got all its saved settings back yet.", advice=advice)
+    return member
+
+
+def _left_behind(check: Check, *, is_accepted: bool) -> Check:
+    if check.name not in LEFT_BEHIND or check.result not in (Result.BLOCKED, Result.WARNING):
+        return check
+    check = evolve(check, message=f"Without the old disk: {check.message}")
+    if is_accepted or not check.blocks:
+        return evolve(check, result=Result.WARNING)
+    option = "Or select “Data that provd cannot take along stays on the old disk” (`--leave-behind`)."
+    return evolve(check, advice=f"{check.advice} {option}")
+
+
+def run_move_checks(
+    facts: Facts, earlier: Move | None, *, is_half_restored: bool, leave_behind: bool
+) -> PreflightReport:
+    """None of them can be forced."""
+    found = [_can_begin(facts, earlier, is_half_restored=is_half_restored)]
+    if not found[0].blocks:
+        found += [*filter(None, (check(facts) for check in CHECKS)), *conditions.check(facts.absence, facts)]
+    found = [_left_behind(one, is_accepted=leave_behind) for one in found]
+    return PreflightReport(
+        host_id=facts.host.id,
+        hostname=facts.name,
+        at=facts.at,
+        checks=tuple(evolve(one, final=one.blocks, needs_consent=False) for one in found),
+        participle="moved",
+    )

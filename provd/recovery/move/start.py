@@ -1,0 +1,64 @@
+"""Checks the request to move a running node, and starts its preparation. See `kinds/move.py`."""
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.untested import Untested
+from provd.domain.guests.final_backup import SitOut
+from provd.domain.hosts import HostId
+from provd.domain.operations import Kind, Operation
+from provd.domain.provisioning.restore import Restore
+from provd.operations.runner import Operations
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.facts import Facts
+from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.rebuild.start import RebuildRequest, options_of
+from provd.recovery.move.checks import LEFT_BEHIND, run_move_checks
+from provd.store.database import Store
+from provd.store.host_os import config_backup
+from provd.store.recovery import move
+
+
+@frozen(kw_only=True)
+class MoveRequest:
+    restart_guests: bool = False
+    """As in a rebuild."""
+    back_up_guests: bool = False
+    """As in a rebuild. These guests are off until the new system has restored them."""
+    backup_storage: str = ""
+    """The storage for these backups. Default: provd chooses one."""
+    leave_behind: bool = False
+    """Go on although files, keys or backups will only be on the old disk. It gives up no guest."""
+
+
+@frozen(eq=False)
+class MoveStarter:
+    store: Store
+    preflight: Preflight
+    operations: Operations
+
+    async def check(self, host_id: HostId, request: MoveRequest) -> tuple[PreflightReport, Facts]:
+        facts = await self.preflight.collect(
+            host_id,
+            drain=True,
+            restart_guests=request.restart_guests,
+            sit_out=SitOut.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            restore=Restore.EVERYTHING,
+            is_move=True,
+        )
+        facts = evolve(facts, accept_untested=tuple(Untested))  # The replacement asks for that consent.
+        report = run_move_checks(
+            facts,
+            self.store.read(lambda db: move.of(db, host_id)),
+            is_half_restored=self.store.read(lambda db: config_backup.pinned(db, host_id)) is not None,
+            leave_behind=request.leave_behind,
+        )
+        return report, facts
+
+    async def start(self, host_id: HostId, request: MoveRequest, by: str) -> Operation:
+        """Raises `BlockedByChecks`, and `Conflict` if the host is busy."""
+        report, facts = await self.check(host_id, request)
+        report.raise_if_blocked()
+        options = options_of(RebuildRequest(), report, facts)
+        if request.leave_behind:
+            options = evolve(options, safeguards=evolve(options.safeguards, overridden=LEFT_BEHIND))
+        return await self.operations.start(host_id, Kind.MOVE, by, options)

@@ -1,0 +1,157 @@
+"""Operations on a running member: one applies its whole profile again, one resolves its leftovers."""
+
+from collections.abc import Iterator
+
+from attrs import evolve
+
+from provd.cluster.drain import shutdown
+from provd.cluster.drain import steps as guests
+from provd.cluster.final_backup import restore as bring_back
+from provd.cluster.guests import autostart, restore_steps
+from provd.cluster.guests.unfinished import SETTLE_RESCUE
+from provd.cluster.join import weighted_votes
+from provd.cluster.qdevice import steps as qdevice
+from provd.cluster.replication import steps as replication
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.provisioning.profile import Repositories
+from provd.host_os.apt import match_versions
+from provd.host_os.ceph import steps
+from provd.operations.context import Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.step import Step
+from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
+from provd.proxmox.access import ClusterAccess
+from provd.recovery.move import steps as move
+from provd.recovery.replace import steps as dead_member
+from provd.store import unfinished_steps
+from provd.store.host_changes import Change
+from provd.updates.steps import fencing, reboot, restart, verify
+
+SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, steps.START_CEPH, set_up.FINISH_PROFILE)
+
+_STEPS = (
+    dead_member.RENEW_KEY,
+    dead_member.REVOKE_KEYS,
+    dead_member.SHARE_KEY,
+    restore.PACKAGES,
+    restore.FILES,
+    restore.NETWORK,
+    restore.SDN,
+    weighted_votes.RESTORE_VOTES,
+    qdevice.CONNECT_QDEVICE,
+    *SET_UP,
+    match_versions.MATCH_VERSIONS,
+    restore.SERVICES,
+    restore.COMPARE,
+    autostart.START_GUESTS,
+    shutdown.START_AGAIN,
+    fencing.ARM_HA,
+    steps.END_NOOUT,
+    replication.RESUME_REPLICATION,
+    guests.END_MAINTENANCE,
+    move.GO_BACK,
+    *bring_back.STEPS,
+    guests.RETURN_GUESTS,
+    steps.WAIT_FOR_CEPH,
+    SETTLE_RESCUE,
+    restore_steps.RESTORE_GUESTS,
+    offline_install.CATCH_UP,
+    set_up.CHECK_RESTART,
+    offline_install.AWAIT,
+)
+REPAIRS = tuple(start_servers.with_servers(_STEPS, after=match_versions.MATCH_VERSIONS))
+"""The steps that can resolve a leftover on a running member, in order."""
+
+_CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, match_versions.MATCH_VERSIONS)
+
+_NEED_A_RESTART = (restart.DECIDE_RESTART, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL)
+
+NEEDS_KEY = (
+    "provd can only log in to nodes of the cluster, with its own SSH key. `provd cluster connect` creates it"
+)
+
+
+def why_no_repair(access: ClusterAccess, host: Host, owed: frozenset[str]) -> str:
+    """Empty: a repair can start."""
+    if not any(step.name in owed for step in REPAIRS):
+        return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, owed)}"
+    if host.state is State.FAILED:
+        first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
+        return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
+    return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
+
+
+def _other_way(host: Host, owed: frozenset[str]) -> str:
+    """Return the end of a refusal that says how to resolve these steps without a repair."""
+    if not owed:
+        return ""
+    if step := next((step.name for step in _NEED_A_RESTART if step.name in owed), None):
+        return (
+            f". Correct the cause, and run `provd host restart {host.hostname}`. "
+            f"If an old kernel is pinned, run `provd host restart --unpin-kernel {host.hostname}` instead. "
+            f"To do without that restart, run `provd host unfinished {host.hostname} --dismiss {step}`"
+        )
+    return ". Each step says what it waits for"
+
+
+def _start_profile(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if host.state is not State.READY:
+        raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
+    if not services.access.can_log_in(host):
+        raise Conflict(NEEDS_KEY)
+    if (
+        options.only_repository
+        and services.profiles.of(host).repositories is not Repositories.NO_SUBSCRIPTION
+    ):
+        raise Conflict(f"first set `repositories: no-subscription` in the profile of {host.hostname}")
+
+
+def _start_repair(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if reason := why_no_repair(services.access, host, unfinished_steps.steps(change.db, host.id)):
+        raise Conflict(reason)
+    message = f"repair started by {operation.started_by}"
+    change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+def _if_owed(step: Step) -> Step:
+    if step in start_servers.STEPS:
+        return evolve(step, when=start_servers.owes_servers)
+    if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
+        return evolve(step, when=lambda it: step.name in it.owed or it.options.only is not None)
+    causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
+    return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
+
+
+def _repair_steps() -> Iterator[Step]:
+    """Yield the repairs, with a verification of the node before any guest migrates back to it."""
+    returning = {guests.END_MAINTENANCE.name, guests.RETURN_GUESTS.name}
+    for step in REPAIRS:
+        if step.name == guests.END_MAINTENANCE.name:
+            yield evolve(verify.VERIFY_MEMBER, when=lambda situation: bool(returning & situation.owed))
+        yield _if_owed(step)
+
+
+def _if_whole(step: Step) -> Step:
+    return evolve(step, when=lambda it: step.when(it) and not it.options.only_repository)
+
+
+_APPLY = (set_up.LOG_IN, set_up.FREE_REPOSITORY, *map(_if_whole, (*SET_UP, set_up.CHECK_RESTART)))
+
+PROFILE = Definition(
+    phases=[Phase(State.READY, "Apply the profile", _APPLY)],
+    on_start=_start_profile,
+)
+
+REPAIR = Definition(
+    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *_repair_steps()])],
+    on_start=_start_repair,
+    strict=True,
+)

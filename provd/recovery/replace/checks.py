@@ -1,0 +1,503 @@
+"""Whether a dead member can be replaced. The checks of a rebuild say whether its successor can join."""
+
+from collections.abc import Sequence
+
+from attrs import evolve
+
+from provd.cluster.dead_node.disks import missing_disks, overwritten_disks
+from provd.cluster.dead_node.power_check import SignsOfLife, votes_to_lower
+from provd.cluster.last_node import facts as last_node
+from provd.cluster.ok_to_stop import protected_volumes
+from provd.cluster.ok_to_stop.quorum import reinstall_only_node
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.power import PowerState
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.cluster.cluster import Cluster, Node, Survey
+from provd.domain.cluster.config_backup import OUTDATED_AFTER
+from provd.domain.cluster.quorum import regain_command
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.names import Form, family, form_of
+from provd.domain.disks.recognition import is_called, stable_name
+from provd.domain.disks.resolution import UnclearDisk, resolve
+from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.recovery.forecast.words import ask_forecast
+from provd.domain.recovery.move import prepare_again
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.text.wording import capitalized, duration
+from provd.host_os.restore import network
+from provd.provisioning.preflight.checks import installation, reachability
+from provd.provisioning.preflight.checks.ceph import packages
+from provd.provisioning.preflight.facts import listed
+from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.proxmox.read.risks import Risks
+from provd.recovery.replace import guest_checks
+from provd.recovery.replace.facts import ReplacementFacts
+from provd.recovery.replace.lost_settings import as_sentence
+
+OLD_SYSTEM, QUORUM = "old system", "quorum"
+
+_RUNNING_MEMBER = frozenset({"disks", "settings", protected_volumes.NAME})
+"""These checks of a rebuild need a member that runs."""
+
+
+def old_system(facts: ReplacementFacts) -> Check | None:
+    if facts.last_node is not None and not facts.declared_off and not facts.life.answers:
+        return None  # The check `last node` asks for the word.
+    if facts.move is not None and facts.member is not None and facts.member.online:
+        return impossible(OLD_SYSTEM, f"{facts.name} runs again.", advice=prepare_again(facts.name))
+    if facts.newcomer.lookup.is_only_node(facts.name):
+        message = f"{facts.name} is online in the cluster."
+        return impossible(
+            OLD_SYSTEM, message, advice=f"{reinstall_only_node(facts.name)} {ask_forecast(facts.name)}"
+        )
+    is_off, is_other = facts.declared_off, facts.candidate is not None
+    check = is_dead(facts.name, facts.member, facts.life, declared_off=is_off, other_machine=is_other)
+    if facts.life.answers and facts.request.onto is None and not (facts.member and facts.member.online):
+        command = f"provd host replace {facts.name} --onto ADDRESS"
+        advice = f"If you have just installed that system, choose “USB stick”, or run `{command}`."
+        return evolve(check, advice=f"{check.advice} {advice}")
+    return check
+
+
+def move(facts: ReplacementFacts) -> Check | None:
+    if facts.move is None or facts.life.answers:
+        return None
+    name, system = facts.name, [one for one in facts.old_disks if one.system]
+    if any(is_called(one, named) for one in system for named in facts.request.disks):
+        return impossible("move", "A move never erases the old system disk.", advice="Name the new disk.")
+    if facts.move.has_run_again and facts.sitters:
+        message = f"{name} has run since its guests were backed up, so they may have newer data."
+        return blocked("move", message, advice=prepare_again(name))
+    message = f"This completes the move of {name}. Once it has started, you cannot go back to the old disk."
+    advice = "Keep that disk out of the machine until all guests work. What is listed as lost stays on it."
+    return warning("move", message, advice=advice)
+
+
+def is_dead(
+    name: str, member: Node | None, life: SignsOfLife, *, declared_off: bool, other_machine: bool
+) -> Check:
+    """The operation asks this again under the membership lock, and also `has_quorum`."""
+    if member is not None and member.online:
+        advice = (
+            f"For a new disk, press “Move to new hardware…” or run `provd host move {name.lower()}`. "
+            f"Rebuild it instead to install it on the same disk. {ask_forecast(name)}"
+        )
+        return impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice=advice)
+    if life.answers:
+        message = f"{name} still runs: its API or SSH answers."
+        return impossible(OLD_SYSTEM, message, advice="Repair its network or corosync, or switch it off.")
+    if life.power is PowerState.OFF:
+        return ok(OLD_SYSTEM, f"{life.driver} reports that {name} is off.")
+    if not declared_off:
+        return impossible(
+            OLD_SYSTEM,
+            f"{name} is offline, but it may still run guests and write to shared storage.",
+            f"{life.driver} reports that it is on" if life.driver else "no power driver reports its state",
+            "Switch it off or take its old system disk out. Then confirm that: with the check box, with "
+            "`--old-system-is-off`, or with `old_system_is_off` in the API.",
+        )
+    if life.power is PowerState.ON and other_machine:
+        advice = "Switch it off. Override this check only if that driver now controls the new machine."
+        return blocked(OLD_SYSTEM, f"{life.driver} reports that the old machine is on.", advice=advice)
+    if life.power is PowerState.ON:
+        return warning(
+            OLD_SYSTEM,
+            f"{life.driver} reports that {name} is on. It may only be cut off, and still run guests.",
+            advice="Unless its old system disk is dead, out or overwritten, switch it off first: "
+            f"`provd host power {name.lower()} off`.",
+        )
+    return ok(OLD_SYSTEM, f"You have confirmed that the old system of {name} is off.")
+
+
+def access(facts: ReplacementFacts) -> Check | None:
+    if facts.newcomer.still_member:
+        return None  # The check `cluster` names the option that is in the way.
+    if facts.survey is None:
+        return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
+    if facts.cluster is None and facts.last_node is None:
+        message = "The cluster does not respond, and provd has no saved configuration of it with this node."
+        return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
+    if facts.member is None and facts.snapshot is None:
+        message = f"The cluster does not list {facts.name}, and provd has no saved settings of it."
+        return impossible("member", message, advice="Rebuild it instead.")
+    if not facts.newcomer.credentials.ssh_key:
+        message = "provd needs its own SSH key to give the cluster a new corosync key."
+        return impossible("member", message, advice="Run `provd cluster connect`.")
+    return None
+
+
+def others(facts: ReplacementFacts) -> Check | None:
+    if (last := facts.last_node) is None:
+        return None
+    is_alone = len(last.files.nodes) == 1 and not last.revival.others
+    has_word = facts.declared_off if is_alone else facts.request.all_nodes_are_off
+    return last_node.others_are_off(last, facts.name, has_word=has_word)
+
+
+def configuration(facts: ReplacementFacts) -> Check | None:
+    return last_node.configuration(facts.last_node, facts.newcomer.at) if facts.last_node else None
+
+
+def quorum(facts: ReplacementFacts) -> Check | None:
+    if facts.cluster is None:
+        return None
+    return has_quorum(facts.name, facts.cluster, may_lower=facts.request.lower_expected_votes)
+
+
+def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
+    votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
+    if _others_must_go(name, cluster):
+        state = "has quorum only with votes that were set by hand" if cluster.quorate else "has no quorum"
+        return impossible(QUORUM, f"The cluster {state}.", votes, _start_or_remove(name, cluster))
+    if cluster.quorate:
+        return ok(QUORUM, f"The cluster has quorum without {name}.", votes)
+    rest = cluster.without_node(name)
+    if not (lowered := votes_to_lower(cluster, name)):
+        advice = f"Bring {_missing(name, cluster) or 'more votes'} back. {MAY_STAY_OFF}."
+        return impossible(QUORUM, "The cluster has no quorum.", votes, advice)
+    survivors = listed([node.name for node in rest.nodes])
+    message = (
+        f"{survivors} has no quorum without {name}. provd can lower the expected votes "
+        f"(`pvecm expected {lowered}`). Then {survivors} decides alone, and HA may start guests of "
+        f"{name} there. If {name} still ran them, their shared disks would be destroyed."
+    )
+    if may_lower:
+        return warning(QUORUM, message, votes, f"Make sure that {name} stays off.")
+    advice = (
+        "Allow it: in the dialog, with `--lower-expected-votes`, or with `lower_expected_votes` in the API."
+    )
+    return impossible(QUORUM, message, votes, advice)
+
+
+def _missing(name: str, cluster: Cluster) -> str:
+    return listed([*cluster.without_node(name).offline, *([] if cluster.qdevice_online else ["the QDevice"])])
+
+
+def _others_must_go(name: str, cluster: Cluster) -> bool:
+    """Whether no node can join until other offline nodes or the QDevice are back or removed."""
+    qdevice_helps = cluster.qdevice_votes and cluster.qdevice_online
+    return bool(_missing(name, cluster)) and cluster.spare_votes() < 0 and not qdevice_helps
+
+
+def _start_or_remove(name: str, cluster: Cluster) -> str:
+    """Each removal restores the configured votes, so the quorum may only last after the last one."""
+    regain = regain_command(cluster)
+    removals = [f"pvecm delnode {one}" for one in cluster.offline]
+    afterwards = "one node after the other"
+    if cluster.qdevice_votes:
+        removals.append("pvecm qdevice remove")
+        afterwards = "each dead node. Without a new QDevice, two nodes lose their quorum if either one fails"
+    steps = (f"`{regain}` and `{one}`" for one in removals)
+    return (
+        f"Bring {_missing(name, cluster)} back. {MAY_STAY_OFF}. If the votes cannot come back, read "
+        "`provd manual replace`, and switch all offline nodes off: their old systems must never "
+        f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
+        "HA resets it after a minute without quorum. "
+        "Repeat a pair that reports no quorum or a lock, which lasts two minutes. "
+        "The guests keep their configurations, and HA may start them, also from an older replica. Then "
+        f"replace {afterwards}."
+    )
+
+
+def new_key(facts: ReplacementFacts) -> Check | None:
+    if facts.cluster is None or _others_must_go(facts.name, facts.cluster):
+        return None
+    if offline := listed(
+        facts.cluster.with_back(facts.newcomer.away.changing).without_node(facts.name).offline
+    ):
+        return blocked(
+            "corosync key",
+            f"These nodes are offline, and would miss the new corosync key: {offline}.",
+            advice=f"Start them first. Otherwise they stay out of the cluster until you repair {facts.name}. "
+            f"{MAY_STAY_OFF}.",
+        )
+    if facts.cluster.qdevice_votes:
+        return warning(
+            "corosync key",
+            "A new corosync key keeps the old system out of the cluster, but it can still ask the QDevice "
+            "for its vote.",
+            advice="Keep its system disk off the network. Erase it once all guests are back.",
+        )
+    return ok("corosync key", "All nodes get a new corosync key, so that the old system stays out.")
+
+
+def snapshot(facts: ReplacementFacts) -> Check:
+    if facts.snapshot is None or facts.old is None:
+        problem = f"cannot be read: {facts.unread}" if facts.unread else "are missing"
+        return blocked(
+            "snapshot",
+            f"The saved settings of {facts.name} {problem}. It would get only its name, node ID and "
+            "profile back.",
+            advice="Before you override this, set its option `address` and the `network` of its profile.",
+        )
+    unconfirmed = facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)
+    age = duration(max(0, unconfirmed.total_seconds()))
+    gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, which were current {age} ago."
+    if facts.snapshot.facts.half_restored:
+        message = f"{gets} They were saved while it was only half restored."
+        return warning(
+            "snapshot",
+            message,
+            advice="To get all that it had before, choose older ones with `--saved-settings`.",
+        )
+    if facts.unread:
+        message = f"{gets} They are the newest readable ones: {facts.unread}."
+        return warning("snapshot", message, advice="Repeat later changes on the new system.")
+    if facts.snapshot.lost:
+        message = f"{gets} They lack essential files of those before: {listed(facts.snapshot.lost)}."
+        return warning(
+            "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
+        )
+    if (newest := facts.newest) and newest.facts.half_restored and newest.taken_at >= facts.snapshot.taken_at:
+        message = f"{gets} The saved settings {newest.id} are newer, but it was only half restored then."
+        return warning(
+            "snapshot",
+            message,
+            advice=f"To get its later changes, choose those with `--saved-settings {newest.id}`.",
+        )
+    if unconfirmed >= OUTDATED_AFTER:
+        return warning(
+            "snapshot", f"{gets} They may be outdated.", advice="Repeat later changes on the new system."
+        )
+    return ok("snapshot", gets)
+
+
+def settings(facts: ReplacementFacts) -> Check | None:
+    """It never blocks, because what the snapshot lacks has died with the member."""
+    lists = facts.newcomer.restoration.forecast
+    if lists is None:
+        return None
+    lost, saved = ([item for item in items if not item.is_usual] for items in (lists.lost, lists.saved))
+    if lost or saved:
+        message = " ".join(as_sentence(item, facts.name) for item in (*lost, *saved))
+        advice = ["If the old system disk can still be read, keep it."] if lost else []
+        advice += [f"`provd host files {facts.name}` has the saved files."] if saved else []
+        return warning("settings", message, advice=" ".join(advice))
+    return ok("settings", f"provd found no setting or data of {facts.name} that the saved settings lack.")
+
+
+def cards(facts: ReplacementFacts) -> Check | None:
+    if facts.candidate is None or facts.old is None:
+        return None
+    newcomer, seen = facts.newcomer, facts.candidate.inspected
+    mapping = listed([f"{name} is {mac}" for name, mac in facts.cards.items()], 16)
+    advice = (
+        "Choose another mapping."
+        if seen
+        else "Inspect the machine first, or enter the addresses of its network cards."
+    )
+    configured = None if isinstance(newcomer.plan, str) or newcomer.onto else newcomer.plan.management_nic
+    ports = sorted(network.management_cards(facts.old) & {one.name for one in facts.old_cards})
+    carriers = [facts.cards[name] for name in ports if name in facts.cards]
+    if ports and not configured and newcomer.host.mac not in carriers:
+        if newcomer.onto is not None:
+            message = (
+                f"The network card {newcomer.host.mac} has the cable, so it must be {' or '.join(ports)}."
+            )
+            return blocked("cards", message, mapping, advice)
+        message = f"The installer uses the network card that boots, so that must be {' or '.join(ports)}."
+        return blocked(
+            "cards", message, mapping, "Choose another mapping, or let it boot from another network card."
+        )
+    if missing := sorted(network.used_cards(facts.old) - facts.cards.keys()):
+        message = f"No network card takes the name {listed(missing)}, which the network of {facts.name} uses."
+        return blocked("cards", message, mapping, advice)
+    if configured and carriers:
+        message = (
+            f"The network card {carriers[0]} must be {configured} in the installer, as the server type says."
+        )
+        return warning("cards", message, mapping, "Otherwise choose a server type without management_nic.")
+    if seen is None and len(facts.cards) > 1:
+        return warning(
+            "cards", "provd has not seen the network cards of this machine.", mapping, "Inspect it first."
+        )
+    return ok("cards", f"{mapping}. Connect each network card to the network of its name.")
+
+
+def disks(facts: ReplacementFacts) -> Check | None:
+    selection, named = facts.disk_selection, facts.request.disks
+    if isinstance(facts.newcomer.plan, str) or facts.newcomer.image is None:  # Their own checks block.
+        return None
+    if not named and not selection.expects_list:
+        message = "provd cannot inspect the machine, so it could erase a data disk."
+        return impossible("disks", message, advice="Name the new system disk by its serial number.")
+    if not named:
+        return ok("disks", _blank_disks(selection, facts.new_disks))
+    if data := [
+        one
+        for one in facts.old_disks
+        if one.contents and not one.system and any(is_called(one, name) for name in named)
+    ]:
+        message = f"This data disk of {facts.name} would be erased: {listed([one.detailed for one in data])}."
+        return blocked("disks", message, advice="Name the new system disk.")
+    kinds = set() if selection.expects_list else set(map(family, named)) - {""}
+    if data := [one for one in facts.old_disks if not one.system and family(one.device) in kinds]:
+        message = f"After a change of disks, a kernel name can mean {listed([one.detailed for one in data])}."
+        return blocked("disks", message, advice="Name the new system disk by its serial number.")
+    try:
+        chosen = resolve(named, facts.new_disks) if facts.new_disks is not None else ()
+    except UnclearDisk as exc:
+        return impossible(
+            "disks", f"{capitalized(str(exc))}.", listed([one.detailed for one in facts.new_disks or ()])
+        )
+    if any(is_called(one, name) for one in facts.old_disks if one.system for name in named):
+        message = f"The old system disk of {facts.name} would be erased, with the guests that are on it."
+        return blocked("disks", message, advice="If it still works, copy them first.")
+    if chosen and all(one.blank for one in chosen):
+        return ok("disks", f"{listed([one.detailed for one in chosen])} is blank, and gets the system.")
+    return warning("disks", f"{listed([one.detailed for one in chosen] or named)} will be erased.")
+
+
+def copies(facts: ReplacementFacts) -> Check | None:
+    """By itself, a replacement only takes blank disks. A named one can be from the old machine."""
+
+    def may_have_data(name: str) -> bool:
+        if any(one.blank and is_called(one, name) for one in facts.new_disks or ()):
+            return False
+        if form_of(name) in (Form.RULE, Form.KERNEL):  # It can mean another disk than on the old system.
+            return True
+        return not facts.old_disks or any(one.contents and is_called(one, name) for one in facts.old_disks)
+
+    if not any(map(may_have_data, facts.request.disks)):
+        return None
+    found = protected_volumes.copies_on(facts.name, facts.survey, facts.newcomer.away)
+    # Whoever replaces a node gives up its system disk.
+    check = protected_volumes.erased([one for one in found if not (one.volume and one.volume.may_be_dead)])
+    keep = "To keep it, name a new disk by its serial number, or name none."
+    return check and evolve(check, advice=f"{check.advice} {keep}")
+
+
+def plan(facts: ReplacementFacts) -> Check:
+    """The configured disk may be the dead one, so only the check `disks` says which one gets the system."""
+    newcomer = facts.newcomer
+    if not isinstance(newcomer.plan, str) and not facts.request.disks:
+        newcomer = evolve(newcomer, plan=evolve(newcomer.plan, disks=("chosen when it has booted",)))
+    return installation.plan(newcomer)
+
+
+def _blank_disks(selection: DiskSelection, seen: Sequence[Disk] | None) -> str:
+    if selection.spared is None:
+        return "provd asks which disk to erase, because it cannot recognize all disks that may have data."
+    if seen is not None:
+        try:
+            chosen = selection.targets(DiskList(tuple(seen)))
+        except UnclearDisk as exc:
+            return f"provd asks which disk to erase: {exc}."
+        return f"{listed([one.detailed for one in chosen])} is blank, and gets the system."
+    count = len(selection.names)
+    wanted = "the only blank disk" if count == 1 else f"the only {count} blank disks"
+    return f"provd installs on {wanted}. If that is not clear, it asks before it erases anything."
+
+
+def data_disks(facts: ReplacementFacts) -> Check | None:
+    data = [one for one in facts.old_disks if one.contents and not one.system]
+    if not data:
+        return None
+    onto = facts.newcomer.onto
+    if onto is not None and (erased := overwritten_disks(data, facts.old_disks, onto.disks)):
+        return blocked(
+            "data disks",
+            f"Proxmox VE was installed over these data disks: {listed([one.detailed for one in erased])}.",
+            advice="If you need their data and have no backup, switch the machine off now: each write can "
+            "destroy more of it. Otherwise override this check.",
+        )
+    if missing := missing_disks(data, facts.old_disks, facts.new_disks):
+        if facts.sitters:
+            return blocked(
+                "data disks",
+                f"The machine lacks {listed([one.detailed for one in missing])}. The guests that wait for "
+                f"{facts.name} may have their final backups or volumes there.",
+                advice=f"Connect those disks{'' if onto else ', and inspect it again'}. Override this check "
+                "only if no guest needs them.",
+            )
+        if onto is not None:
+            message = f"These data disks are not in the machine: {listed([one.detailed for one in missing])}."
+            return warning("data disks", message, advice="If you have unplugged them, connect them first.")
+        message = f"The new machine does not have {listed([one.detailed for one in missing])}."
+        return warning("data disks", message, advice="Move them to it, and inspect it again.")
+    described = listed([one.detailed for one in data])
+    if facts.new_disks is None or not all(stable_name(one, facts.old_disks) for one in data):
+        return warning("data disks", f"These disks are used again if they are in the machine: {described}.")
+    return ok("data disks", f"These disks are used again: {described}.")
+
+
+def ha(facts: ReplacementFacts) -> Check | None:
+    survey, member = facts.survey, facts.member
+    if not isinstance(survey, Survey) or (member is not None and member.online):
+        return None
+    if survey.ha_services is None and member is not None:
+        return facts.newcomer.unreadable("ha", "provd could not read the HA services.", "ha_services")
+    own = [one for one in survey.ha_services or () if one.node.lower() == facts.name.lower()]
+    waiting = listed([str(one) for one in own if one.state in ("started", "fence")])
+    homeless = listed([str(one) for one in own if one.state in ("recovery", "fence")])
+    starts = f"HA can start {homeless} on {facts.name} as soon as it joins, before provd has checked it."
+    if waiting and member is not None and survey.cluster is not None and survey.cluster.quorate:
+        message = f"HA has not recovered {waiting} yet. {starts if homeless else ''}".strip()
+        return blocked("ha", message, advice="That takes about three minutes. Check again then.")
+    if homeless:
+        advice = "To prevent that, run `ha-manager set SERVICE --state disabled` once it is in `recovery`."
+        return warning("ha", starts, advice=advice)
+    return None
+
+
+def ceph(facts: ReplacementFacts) -> Check | None:
+    if not facts.ceph.release:
+        return None
+    message = (
+        f"{facts.name} ran Ceph. provd creates its monitor and manager again, and starts the OSDs that are "
+        "in the machine. This was not tested with real Ceph."
+    )
+    return facts.newcomer.untested(Untested.CEPH, message, f"Ceph {facts.ceph.release}")
+
+
+def ceph_packages(facts: ReplacementFacts) -> Check | None:
+    if not facts.ceph.release:
+        return None
+    risks = Risks(ceph_services=frozenset({"osd", *facts.ceph.daemons}), ceph_release=facts.ceph.release)
+    return packages(evolve(facts.newcomer, risks=risks))
+
+
+CHECKS = (
+    access,
+    old_system,
+    move,
+    others,
+    configuration,
+    quorum,
+    new_key,
+    snapshot,
+    settings,
+    cards,
+    plan,
+    disks,
+    copies,
+    data_disks,
+    guest_checks.guests,
+    guest_checks.final_backups,
+    guest_checks.restore_room,
+    guest_checks.servers,
+    guest_checks.machine_types,
+    ha,
+    ceph,
+    ceph_packages,
+)
+INSTALLING = (disks, copies)
+JOINING = tuple(one for one in CHECKS if one not in INSTALLING)
+
+
+def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
+    checks = JOINING if facts.newcomer.onto else CHECKS
+    own = [result for check in checks if (result := check(facts)) is not None]
+    names = _RUNNING_MEMBER | {one.name for one in own}
+    if facts.candidate is not None:
+        names |= {reachability.UPLINK}  # The check `cards` has the same rule for another machine.
+    if facts.cluster is not None and _others_must_go(facts.name, facts.cluster):
+        names |= {"joining"}  # The check `quorum` has the whole way out.
+    inherited = [one for one in run_checks(facts.newcomer).checks if one.name not in names]
+    return PreflightReport(
+        host_id=facts.host.id,
+        hostname=facts.name,
+        at=facts.newcomer.at,
+        checks=(*own, *inherited),
+        participle="replaced",
+    )

@@ -1,0 +1,205 @@
+"""The request for a replacement, and everything that its checks need."""
+
+import re
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Annotated
+
+from attrs import Factory, evolve, frozen
+
+from provd.cluster.dead_node.disks import disks_of, node_name
+from provd.cluster.dead_node.power_check import SignsOfLife
+from provd.cluster.last_node.facts import LastNode
+from provd.domain.baremetal.hardware import Disk, Link
+from provd.domain.baremetal.identity import Identity, parse_label
+from provd.domain.cluster.cluster import Cluster, Node, Survey
+from provd.domain.cluster.config_backup import CephServices, Snapshot
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
+from provd.domain.disks.recognition import stable_name
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.infrastructure_guests import Servers
+from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.hosts import Host, Mac
+from provd.domain.provisioning.restore import Restore
+from provd.domain.recovery.failback import RescuedGuest
+from provd.domain.recovery.move import Move
+from provd.domain.text.secrets import Secret
+from provd.host_os.config_backup.saved_system import Settings
+from provd.provisioning.manual_install.target import Onto
+from provd.provisioning.preflight.facts import Facts
+from provd.recovery.replace.guest_outlook import GuestOutlook
+
+
+@frozen(kw_only=True)
+class ReplaceRequest:
+    onto: Onto | None = None
+    """Use this system, which you have installed. Default: provd installs one by network boot."""
+    mac: Mac | None = None
+    """The card from which another machine boots. Default: the same machine, with a new system disk."""
+    cards: Mapping[str, Mac] | None = None
+    """The card of that machine that takes each old name. A dry run proposes them; a start needs them."""
+    serial: Annotated[Identity, parse_label] | None = None
+    """The serial number on its label. With it, the machine joins without a confirmation."""
+    trust_first_machine: bool = False
+    """As in a rebuild."""
+    server_type: str | None = None
+    """Of that machine. Default: that of the host."""
+    disks: tuple[Annotated[str, parse_disk], ...] = ()
+    """The serial numbers of the disks to install on. Without them, provd erases only blank disks, or asks."""
+    old_system_is_off: bool = False
+    """Your word that the old system is off and stays off. Needed unless a power driver reports it."""
+    all_nodes_are_off: bool = False
+    """Your word that all old nodes are off and stay off. Needed if no node of the cluster answers."""
+    lower_expected_votes: bool = False
+    """Let provd give quorum back to the rest of the cluster, as in a cluster of two."""
+    restore_guests: tuple[int, ...] = ()
+    """Restore these guests from their backups. A dry run shows which ones are `restorable`."""
+    start_restored: bool = False
+    """Start those guests, unless their backups lack a volume. Servers start without this."""
+    snapshot: int | None = None
+    """The ID of the saved settings to restore. Default: the newest."""
+    restore: Restore | None = None
+    """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
+    accept_untested: tuple[Untested, ...] = ()
+    force: tuple[str, ...] = ()
+    """The names of blocked checks to override."""
+    cluster_password: Secret | None = None
+
+
+@frozen(kw_only=True)
+class Candidate:
+    """The other machine."""
+
+    mac: Mac
+    label: Identity | None = None
+    """What it has reported at its network boot."""
+    inspected: Identity | None = None
+    memory_mib: int | None = None
+    spare: Host | None = None
+    """The host as which it is registered. The replacement removes that one from provd."""
+
+
+@frozen(kw_only=True)
+class ReplacementFacts:
+    request: ReplaceRequest
+    host: Host
+    """As it is now."""
+    survey: Survey | str | None
+    """The cluster as it is now."""
+    newcomer: Facts
+    """The host with its new machine, and the cluster without the dead member."""
+    life: SignsOfLife
+    snapshot: Snapshot | None
+    current_at: datetime | None = None
+    """When the snapshot was saved, or last found unchanged."""
+    newest: Snapshot | None = None
+    """The last regular one."""
+    old: Settings | None
+    """None: there is no snapshot, or `unread` says why not."""
+    unread: str = ""
+    """With `old`: why a newer one was passed over."""
+    candidate: Candidate | None
+    old_cards: Sequence[Link]
+    cards: Mapping[str, Mac]
+    """Those of the request, else the proposal."""
+    guests: Sequence[GuestFate] | str
+    """Or why they are unknown."""
+    servers: Servers = Factory(Servers)
+    """As provd has recorded them."""
+    rescued: Mapping[int, RescuedGuest] = Factory(dict)
+    sitters: Mapping[int, Sitter] = Factory(dict)
+    """provd has shut these guests down, and brings them back unasked."""
+    move: Move | None = None
+    """provd has switched the node off for this replacement."""
+    last_node: LastNode | None = None
+    """The cluster does not respond, and provd has its configuration."""
+
+    @property
+    def name(self) -> str:
+        return self.host.hostname
+
+    @property
+    def node(self) -> str:
+        """As the cluster spells it. Its guests are in the directory with this name."""
+        return self.member.name if self.member is not None else node_name(self.host, self.old)
+
+    @property
+    def declared_off(self) -> bool:
+        return self.request.old_system_is_off or self.request.all_nodes_are_off
+
+    @property
+    def cluster(self) -> Cluster | None:
+        return self.survey.cluster if isinstance(self.survey, Survey) else None
+
+    @property
+    def member(self) -> Node | None:
+        """None also if somebody has removed it already."""
+        return self.cluster.node(self.name) if self.cluster is not None else None
+
+    @property
+    def ceph(self) -> CephServices:
+        """What comes back. Without another node, Ceph has no monitor to join."""
+        if self.old is None or self.snapshot is None or self.last_node is not None:
+            return CephServices()
+        return self.old.ceph | self.snapshot.facts.ceph
+
+    @property
+    def outlook(self) -> GuestOutlook:
+        return GuestOutlook(
+            fates=() if isinstance(self.guests, str) else self.guests,
+            record=self.servers,
+            sitters=self.sitters,
+            chosen=self.request.restore_guests,
+            starts_chosen=self.request.start_restored,
+            is_last_node=self.last_node is not None,
+        )
+
+    @property
+    def old_disks(self) -> Sequence[Disk]:
+        return disks_of(self.old)
+
+    @property
+    def new_disks(self) -> Sequence[Disk] | None:
+        """None: provd has not seen them."""
+        if (onto := self.newcomer.onto) is not None:
+            return onto.other_disks
+        inspected = self.candidate.inspected if self.candidate is not None else None
+        return inspected.disks if inspected is not None else None
+
+    @property
+    def disk_selection(self) -> DiskSelection:
+        old = self.old_disks if self.move is not None else ()
+        moved_from = tuple(filter(None, (stable_name(one, old) for one in old if one.system)))
+        shown = evolve(self.newcomer.disk_selection, moved_from=moved_from)
+        if self.request.disks:
+            return self._sparing_unnamed(shown)
+        return DiskSelection(
+            names=shown.names,
+            expects_list=shown.expects_list,
+            only_blank=True,
+            takes_blank=not any(one.system and one.usb for one in self.old_disks),
+            spared=self._spared(),
+            moved_from=moved_from,
+        )
+
+    def _sparing_unnamed(self, shown: DiskSelection) -> DiskSelection:
+        """A rule or a kernel name can come to mean a disk that the checks have not warned about."""
+        old, spared = self.old_disks, self._spared()
+        system = [stable_name(one, old) for one in old if one.system and one.device not in self.request.disks]
+        names = None if spared is None else (*spared, *filter(None, system))
+        return evolve(shown, spared=names, spares_used=not old or not all(system))
+
+    def _spared(self) -> tuple[str, ...] | None:
+        """A disk that a guest or a server uses without a file system can look blank."""
+        if isinstance(self.guests, str):
+            return None
+        old = self.old_disks
+        devices = [one.name for fate in self.guests for one in fate.guest.volumes]
+        if not old and any(re.match(r"/dev/([sv]d[a-z]|nvme\d|disk/by-path/)", one) for one in devices):
+            return None
+        names = [stable_name(one, old) for one in old if not one.system and not one.usb]
+        return (
+            (*names, *(whole_disk(one) for one in devices if one.startswith(BY_ID))) if all(names) else None
+        )

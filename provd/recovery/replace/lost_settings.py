@@ -1,0 +1,22 @@
+"""Says in sentences what a node does not get back from its configuration backup."""
+
+from provd.domain.text import wording
+from provd.host_os.restore.preview import LOST_NAME_SERVERS, ONLY_SAVED, Item, shown
+
+NOTABLE_SIZE = 1 << 20
+
+
+def as_sentence(item: Item, node: str) -> str:
+    """Turn an entry of the lists into prose. Its title is a noun, which a reason can follow."""
+    names = shown(item.names)
+    if item.title == LOST_NAME_SERVERS:
+        return (
+            f"{node} reaches the DNS server {names} only through a service of its old system, such as a VPN. "
+            "Set that service up again after a replacement, and check System > DNS in Proxmox VE."
+        )
+    title = item.title.removesuffix(f", {ONLY_SAVED}")
+    subject, because, reason = title.partition(", because ")
+    size = wording.size(item.size) if item.size and item.size >= NOTABLE_SIZE else ""
+    details = "; ".join(filter(None, (names, size)))
+    download = " The saved settings have a copy to download." if title != item.title else ""
+    return f"provd does not restore {subject}{f' ({details})' if details else ''}{because}{reason}.{download}"

@@ -1,0 +1,97 @@
+"""The replacement of a dead member: a rebuild from its snapshot, after the old system was locked out."""
+
+from attrs import evolve
+
+from provd.baremetal import boot_steps
+from provd.cluster.guests import autostart, restore_steps
+from provd.cluster.join.weighted_votes import own_votes
+from provd.cluster.last_node import steps as last_node
+from provd.cluster.leave import steps as leave
+from provd.domain.cluster.config_backup import Membership, NodeFacts
+from provd.domain.hosts import Host
+from provd.domain.operations import Departure, Operation, OperationOptions
+from provd.operations.context import Services
+from provd.operations.definition import Phase
+from provd.operations.step import Situation, Step
+from provd.provisioning.rebuild.operation import PHASES, REBUILD, prepare_installation, with_servers
+from provd.provisioning.rebuild.steps import join, set_up, start_servers
+from provd.recovery.replace import steps
+from provd.store.cluster import departures, safeguards
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+from provd.store.recovery import replace
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    db, member, replacement = change.db, options.member, options.replacement
+    assert member is not None
+    assert replacement is not None
+    future = evolve(host, server_type=replacement.server_type)
+    if replacement.machine is not None:
+        future = evolve(future, mac=replacement.machine.mac, memory_mib=None)
+    prepare_installation(services, change, future, operation, options)
+    replace.put(db, operation.id, replacement)
+    departures.put(db, operation.id, Departure.of(member, options))
+    safeguards.put(db, operation.id, options.safeguards)
+    votes = own_votes(db, host.id, member.votes)
+    if replacement.snapshot_id is not None:
+        own = config_backup.copy(db, replacement.snapshot_id, operation.id)
+    else:
+        own = config_backup.add(db, host.id, operation.id, NodeFacts(), change.at)
+    config_backup.pin(db, host.id, own)
+    pinned = config_backup.pinned(db, host.id)
+    assert pinned is not None
+    entry = Membership(nodeid=member.nodeid or None, votes=votes, links=dict(member.links))
+    facts = evolve(pinned.facts, membership=entry, restore=options.restore, revival=replacement.revival)
+    config_backup.set_facts(db, own, facts)
+
+
+def _instead_of(step: Step) -> tuple[Step, ...]:
+    if step is leave.LEAVE:
+        return steps.LOCK_OUT
+    if step in (
+        boot_steps.BOOT,
+        boot_steps.START_INSTALLER,
+        boot_steps.INSTALL,
+        boot_steps.START_SYSTEM,
+        set_up.LOG_IN,
+        join.CONFIRM,
+    ):
+        return (last_node.while_old_system_is_off(step),)
+    return () if step in (leave.LEAVE_OFFLINE, autostart.START_GUESTS) else (step,)
+
+
+def _unless_last_node(step: Step) -> Step:
+    def when(it: Situation) -> bool:
+        return step.when(it) and (it.options.replacement is None or it.options.replacement.revival is None)
+
+    return evolve(step, when=when) if step.name in last_node.OF_THE_OLD_CLUSTER else step
+
+
+_, *_INSTALL, _JOIN, _READY = (
+    evolve(
+        phase, steps=with_servers(_unless_last_node(new) for step in phase.steps for new in _instead_of(step))
+    )
+    for phase in PHASES
+)
+
+REPLACE = evolve(
+    REBUILD,
+    phases=[
+        Phase("turn", "Check the old system", [steps.CONFIRM_DEAD]),
+        *_INSTALL,
+        evolve(
+            _JOIN,
+            steps=[
+                *_JOIN.steps,
+                _unless_last_node(steps.SHARE_KEY),
+                restore_steps.RESTORE_GUESTS,
+                start_servers.CHECK_RESTART,
+            ],
+        ),
+        _READY,
+    ],
+    on_start=_start,
+)

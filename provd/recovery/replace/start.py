@@ -1,0 +1,141 @@
+"""Checks the request to replace a dead member, and starts it. Its steps are in `kinds/replace.py`."""
+
+from collections.abc import Sequence
+
+from attrs import frozen
+
+from provd.domain.baremetal.hardware import Link
+from provd.domain.baremetal.identity import HostIdentity
+from provd.domain.cluster.cluster import Node, Survey
+from provd.domain.cluster.config_backup import Membership
+from provd.domain.errors import Conflict, Invalid
+from provd.domain.hosts import HostId
+from provd.domain.operations import Kind, Operation, OperationOptions, Safeguards
+from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
+from provd.host_os.config_backup.diff_versions import ROOT_KEY, machine_of
+from provd.operations.runner import Operations
+from provd.provisioning.manual_install.log_in import with_key
+from provd.provisioning.preflight.run import PreflightReport
+from provd.proxmox.credentials.passwords import ClusterPasswords
+from provd.recovery.replace.checks import run_replacement_checks
+from provd.recovery.replace.collect import ReplacementReader
+from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
+from provd.store import operations
+from provd.store.host_changes import Fleet
+
+
+@frozen(kw_only=True, eq=False)
+class ReplaceStarter:
+    fleet: Fleet
+    reader: ReplacementReader
+    passwords: ClusterPasswords
+    operations: Operations
+
+    async def check(
+        self, host_id: HostId, request: ReplaceRequest
+    ) -> tuple[PreflightReport, ReplacementFacts]:
+        """Run the checks without starting anything. Raises `Invalid` and `Conflict`."""
+        facts = await self.reader.collect(host_id, request)
+        return run_replacement_checks(facts), facts
+
+    async def start(self, host_id: HostId, request: ReplaceRequest, by: str) -> Operation:
+        """Raises `BlockedByChecks`, `Invalid` and `Conflict`."""
+        report, facts = await self.check(host_id, request)
+        report.raise_unless_named(request.force)
+        if facts.candidate is not None and facts.old_cards and request.cards is None:
+            proposal = ", ".join(f"{name}={mac}" for name, mac in facts.cards.items())
+            raise Invalid(
+                f"confirm which network card takes which old name. provd proposes {proposal}", "cards"
+            )
+        options = options_of(report, facts, _restores(facts))
+        await self._end_inspection(facts, by)
+        async with with_key(self.reader.onto, request.onto, options) as ready:
+            operation = await self.operations.start(host_id, Kind.REPLACE, by, ready)
+            if request.cluster_password is not None:
+                self.passwords.give(operation.id, request.cluster_password)
+        return operation
+
+    async def _end_inspection(self, facts: ReplacementFacts, by: str) -> None:
+        spare = facts.candidate.spare if facts.candidate is not None else None
+        running = self.fleet.store.read(lambda db: operations.active_on(db, spare.id)) if spare else None
+        if running is not None and running.kind is not Kind.INSPECTION:
+            raise Conflict(f"{running.noun} {running.id} is in progress on the new machine")
+        if running is not None:
+            await self.operations.cancel(running.id, by)
+
+
+def options_of(
+    report: PreflightReport, facts: ReplacementFacts, restores: Sequence[GuestRestore] = ()
+) -> OperationOptions:
+    request, host = facts.request, facts.newcomer.host
+    saved = facts.snapshot.facts.membership if facts.snapshot is not None else Membership()
+    removed = Node(
+        name=facts.node, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
+    )
+    machine = machine_of(facts.old) if facts.old is not None and facts.candidate is None else None
+    root_key = facts.old.read(ROOT_KEY).split()[1:2] if facts.old is not None else []
+    jobs = facts.survey.replication if isinstance(facts.survey, Survey) else None
+    return OperationOptions(
+        member=facts.member or removed,
+        onto=facts.newcomer.onto.system if facts.newcomer.onto is not None else None,
+        qdevice=facts.cluster is not None and facts.cluster.qdevice_votes > 0,
+        replication=any(job.target.lower() == facts.name for job in jobs or ()),
+        machine=machine.identity if machine is not None and machine.identity.has(host.mac) else None,
+        trust_first_machine=request.trust_first_machine,
+        layout=host.layout,
+        system_disks=facts.disk_selection,
+        kept_address=host.options.address,
+        first_network=facts.newcomer.first_network,
+        restore=facts.newcomer.restoration.restore,
+        overridden=report.blockers,
+        safeguards=Safeguards(ceph=bool(facts.ceph.release)),
+        replacement=Replacement(
+            machine=_new_machine(facts),
+            server_type=host.server_type,
+            snapshot_id=facts.snapshot.id if facts.snapshot is not None and facts.old is not None else None,
+            disks=request.disks,
+            declared_off=facts.declared_off,
+            # The new corosync key comes with a reload, which ends the lowered votes of a rescue.
+            lower_votes=request.lower_expected_votes
+            or bool(facts.cluster and facts.cluster.has_lowered_votes),
+            root_key="".join(root_key),
+            restores=tuple(restores),
+            servers=tuple(role for one in facts.outlook.servers for role in one.guest.serves),
+            starts=facts.outlook.starts,
+            revival=facts.last_node.revival if facts.last_node is not None else None,
+        ),
+    )
+
+
+def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
+    """What a machine says about itself needs a confirmation, unlike the label that an operator has read."""
+    candidate, serial = facts.candidate, facts.request.serial
+    if candidate is None:
+        return None
+    return NewMachine(
+        mac=candidate.mac,
+        identity=HostIdentity(
+            known=serial or candidate.inspected or candidate.label,
+            confirmed=serial is not None,
+            trusts_first=facts.request.trust_first_machine,
+        ),
+        cards=tuple(Link(name, mac) for name, mac in facts.cards.items()),
+    )
+
+
+def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
+    """Raises `Invalid` for a guest that provd cannot restore."""
+    fates = {} if isinstance(facts.guests, str) else {one.guest.vmid: one for one in facts.guests}
+    found = []
+    for vmid in dict.fromkeys(facts.request.restore_guests):
+        if (guest := fates.get(vmid)) is None:
+            raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
+        if not facts.outlook.can_restore(guest):
+            raise Invalid(f"provd does not restore guest {vmid}. {guest.message}", "restore_guests")
+        # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
+        # that has sat out would get its final backup, even if that is gone.
+        is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.sitters)
+        backup = guest.backup.volume if guest.backup is not None and not is_open else ""
+        shown = ShownBackup(it.volume, int(it.at.timestamp())) if (it := guest.backup) else None
+        found.append(GuestRestore(vmid=vmid, backup=backup, shown=shown, start=facts.request.start_restored))
+    return found

@@ -1,0 +1,187 @@
+"""What the plan of a rescue says about each guest, and what the owner can do for one that stays."""
+
+from collections.abc import Iterator, Sequence
+
+from attrs import evolve
+
+from provd.cluster.drain.placement import Placement
+from provd.cluster.guests.move_config import STALE_LOCKS
+from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvolume
+from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
+from provd.domain.guests.recovery_options import RESTORE_BY_HAND, GuestRemains, Place, in_older_backups
+from provd.domain.recovery.paused_replication import MAY_STAY_OFF
+from provd.domain.recovery.rescue import (
+    BackupChoice,
+    PlannedGuest,
+    RescueRequest,
+    Source,
+    Verdict,
+    real_losses,
+)
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
+from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.options import Option, is_detour, missing_room
+
+BACKUPS_OFFERED = 30
+
+_AGAIN = "Then start the rescue again."
+
+
+def settled(one: Stranded, request: RescueRequest) -> PlannedGuest | None:
+    """None: it needs a place."""
+    guest = one.guest
+    if guest.runs:
+        return _row(one, Verdict.DONE, f"It runs on {guest.node}.")
+    needs_start = (one.task or guest.ha_state) and not one.was_off and not guest.is_template
+    if guest.is_node_online and not (needs_start if guest.is_whole else one.task or guest.ha_state):
+        return _row(one, Verdict.DONE, f"It is on {guest.node}.")
+    if one.vmid in request.leave_out:
+        return _row(one, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_in_hands_of_ha else "")
+    if guest.has_moved and not guest.is_node_online:
+        advice = f"Start that node, or run `provd host rescue {guest.node.lower()}`. {MAY_STAY_OFF}."
+        return _row(one, Verdict.CANNOT_COME, f"It is on {guest.node}, which is offline too.", advice)
+    if (lock := one.stored.config.settings.get("lock")) not in (None, "create", "suspended", *STALE_LOCKS):
+        message = f"It has the lock `{one_line(lock or '')}`, so its disks may be half changed."
+        advice = f"If you accept that, remove the line `lock` from {_file(one)} on a running node. {_AGAIN}"
+        return _row(one, Verdict.CANNOT_COME, message, advice)
+    return None
+
+
+def unconfirmed(one: Stranded, possible: PlannedGuest) -> PlannedGuest:
+    if possible.verdict is Verdict.CANNOT_COME:
+        return possible
+    return _row(one, Verdict.CANNOT_COME, "It was not in the confirmed plan.", "Start the rescue again.")
+
+
+def without_place(facts: RescueFacts, one: Stranded, place: Placement) -> PlannedGuest:
+    choices = "another node or backup" if one.backups[1:] else "another node"
+    is_writable = isinstance(facts.cluster, str) or facts.cluster.quorate
+    advice = (
+        f"Give a node what it lacks, stop or leave out other guests, or choose {choices}. "
+        f"To let it run with less memory or fewer cores, edit {_file(one)} on a running node"
+        f"{'' if is_writable else ', once that has quorum'}. {_AGAIN}"
+    )
+    if place.needs_overcommit:
+        advice += (
+            " If it really uses much less than its full size, let it overcommit instead: "
+            f"in the dialog, or with `--overcommit {one.vmid}`."
+        )
+    message = f"No node can take it: {place.reason}."
+    if one.guest.is_in_hands_of_ha:
+        message += " HA still tries to recover it, even on a node that is too small."
+    return _row(one, Verdict.CANNOT_COME, message, advice)
+
+
+def without_source(facts: RescueFacts, one: Stranded, request: RescueRequest) -> PlannedGuest:
+    guest, replace = one.guest, f"`provd host replace {facts.node.lower()}`"
+    awaited = guest.disks_wait_for or guest.backups_wait_for
+    if servers := dict.fromkeys(str(it) for it in awaited if it.vmid != one.vmid):
+        advice = f"It needs {listed(servers)}, which this plan does not bring up. See `provd manual servers`."
+        if guest.backup is not None:
+            advice += f" Until then, you can restore {guest.backup.volume} under a new ID in Proxmox VE."
+    elif request.choice(one.vmid).backup:
+        advice = "Choose another backup, or none."
+    elif awaited:
+        advice = f"Its disks in {facts.node} can be reached again after {replace}."
+    elif any(it.place is Place.UNREACHABLE for it in guest.volumes):
+        advice = f"Bring that storage back, and check it with `pvesm status`. {_AGAIN}"
+    elif guest.restore_obstacle:
+        advice = f"{guest.restore_obstacle} {_AGAIN}"
+    elif guest.passed_over or guest.is_unfinished:
+        advice = f"You can restore a backup yourself, as in {RESTORE_BY_HAND}."
+    else:
+        advice = (
+            "If you have a backup, add its storage to a running node, and start the rescue again. "
+            f"Otherwise keep the disks of {facts.node}, and try to repair it."
+        )
+        if any(it.place in (Place.DATA_DISK, Place.UNKNOWN) for it in guest.volumes):
+            advice += f" {replace} brings back what is on its data disks."
+    message = f"No running node has a usable copy of it. {one.found.message}"
+    return _row(one, Verdict.CANNOT_COME, message, advice)
+
+
+def placed(
+    facts: RescueFacts, one: Stranded, option: Option, place: Placement, servers: Sequence[PlannedGuest]
+) -> PlannedGuest:
+    copy, verdict = option.copy, Verdict.COMES
+    if option.needs_consent or any(it.verdict is Verdict.NEEDS_CONSENT for it in servers):
+        verdict = Verdict.NEEDS_CONSENT
+    elif one.guest.is_in_hands_of_ha and one.guest.is_whole and not option.losses:
+        verdict = Verdict.BY_HA  # Even a CD image counts here, because HA does not eject it.
+    notes = [*_about_guest(one.guest, servers), *_about_copy(facts, one, option, place)]
+    if place.shortages:
+        notes.append(
+            f"It overcommits: at its full size, {', and '.join(place.shortages)}. "
+            "If that runs out, other guests there can crash or lose data."
+        )
+    return evolve(
+        _row(one, verdict, " ".join(notes)),
+        source=copy.source,
+        target=place.target,
+        data_at=copy.at,
+        backup=copy.backup,
+        losses=option.losses,
+        storages=dict(place.storages),
+        after=copy.after,
+    )
+
+
+def _about_guest(guest: GuestRemains, servers: Sequence[PlannedGuest]) -> Iterator[str]:
+    if jobs := dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME):
+        yield f"It is {' and '.join(jobs)}."
+    if guest.is_in_hands_of_ha and not guest.has_moved:
+        yield "provd waits for HA, which can choose another node."
+    holders = {one.vmid for one in (*guest.disks_wait_for, *guest.backups_wait_for) if one.role in HOLD_DATA}
+    for server in (one for one in servers if one.vmid in holders):
+        if keys := [loss.key for loss in real_losses(server.losses)]:
+            yield f"Guest {server.vmid} comes without {listed(keys)}, so it may lack the data of this guest."
+        elif server.source is not Source.SHARED:
+            yield f"Guest {server.vmid} comes from a {server.source}, so its restored disks have older data."
+
+
+def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placement) -> Iterator[str]:
+    guest, copy, storages = one.guest, option.copy, dict(place.storages)
+    lost = {it.key for it in option.losses}
+    yield from in_older_backups({key: backup for key, backup in guest.older.items() if key in lost})
+    if copy.source is Source.SHARED:
+        return
+    if copy.is_chosen_later:
+        yield "provd looks for its backup when that can be read. If there is none, the guest stays."
+    elif guest.unsearched:
+        yield f"provd could not look for a newer copy on {listed(guest.unsearched)}."
+    if guest.passed_over and not copy.is_chosen_later:
+        yield f"provd does not use {'; '.join(guest.passed_over)}. {guest.backup_advice}".strip()
+    if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:
+        lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""
+        yield f"{guest.replica.node} has a newer replica{lacks}."
+    for disk in one.stored.disks:
+        if storages.get(disk.key, disk.storage) != disk.storage:
+            yield f"It gets {disk.key} on the storage {storages[disk.key]}."
+            if is_detour(facts, disk, storages[disk.key]):
+                yield f"Its return may need a storage that both {place.target} and {facts.node} have."
+            if is_subvolume(disk) and not stays_subvolume(disk, facts.storages[storages[disk.key]]):
+                yield f"If its files need more space without compression, provd enlarges {disk.key}."
+    if copy.backup and (missing := missing_room(facts, one.stored, guest.backup, place.target, storages)):
+        yield f"The restore can fail. {missing}"
+    if kept := [it.key for it in guest.volumes if it.is_found and it.key not in lost]:
+        yield f"It keeps the current data of {listed(kept)}."
+    if twice := [it.key for it in guest.volumes if it.place is Place.DATA_DISK and it.key not in lost]:
+        yield f"A data disk of {facts.node} may have newer data of {listed(twice)}, which provd keeps."
+
+
+def _row(one: Stranded, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
+    backups = dict.fromkeys(BackupChoice(it.volume, it.at) for it in one.backups if not it.defect)
+    return PlannedGuest(
+        vmid=one.vmid,
+        kind=one.guest.kind,
+        name=one.guest.name,
+        verdict=verdict,
+        message=message,
+        advice=advice,
+        backups=tuple(backups)[:BACKUPS_OFFERED],
+    )
+
+
+def _file(one: Stranded) -> str:
+    return one.stored.file_on(one.stored.node)

@@ -1,0 +1,103 @@
+"""Carries out what an operator has chosen for guests on a host's list. The host itself may be dead."""
+
+from collections.abc import Iterator
+
+from provd.cluster.dead_node import confirmation
+from provd.cluster.guests import unfinished
+from provd.cluster.guests.run_orders import carry_out
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder
+from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.text.wording import capitalized
+from provd.operations.context import Context, Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.step import Step
+from provd.recovery.rescue.lower_votes import lower_votes
+from provd.store.guests import guest_orders, guest_progress
+from provd.store.host_changes import Change
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    orders = options.guest_orders
+    assert orders is not None
+    is_empty = not orders.guests and not orders.lower_expected_votes
+    if is_empty or len({one.vmid for one in orders.guests}) < len(orders.guests):
+        raise Invalid("name at least one guest, and each only once", "guests")
+    findings = {one.vmid: one.finding for one in guest_orders.of(change.db, host.id)}
+    receiving = guest_progress.receiving(change.db)
+    running = {guest.vmid for guest in options.already_running}
+    pending = [order for order in orders.guests if order.vmid not in running]
+    for order in pending:
+        if not order.target:
+            _require_offered(host, order, findings.get(order.vmid))
+        elif order.action is GuestAction.RESTORE and order.target.lower() in receiving:
+            raise Conflict(
+                f"another rescue still fills {order.target}, so its free space is unknown. Wait for its end, "
+                f"or choose another node for guest {order.vmid}"
+            )
+    guest_orders.put_orders(change.db, operation.id, orders)
+    waiting = (GuestProgress(one.vmid, GuestStage.WAITING, one.target) for one in pending)
+    guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
+    chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)
+    work = f"starts or restores these guests: {chosen}" if chosen else "lowers the expected votes"
+    message = f"{operation.started_by} {work}"
+    change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> None:
+    if finding is None:
+        raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
+    if not finding.accepts(order.action, order.backup):
+        rescue = "" if finding.is_node_online else f" Use `provd host rescue {finding.node.lower()}`."
+        raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {finding.message}{rescue}")
+
+
+async def _recover(context: Context) -> str:
+    read, operation = context.fleet.store.read, context.operation.id
+    orders = read(lambda db: guest_orders.orders(db, operation))
+    declared_off = orders.old_system_is_off and confirmation.is_recent(context.operation)
+    if orders.lower_expected_votes:
+        is_off = declared_off and not await confirmation.why_ended(context)
+        await lower_votes(context, declared_off=is_off)
+    problems = await carry_out(context, orders.guests, declared_off=declared_off)
+    ordered = [one.vmid for one in orders.guests]
+    again = f"To do what is left, run `provd host rescue {context.host.hostname}`."
+    advice = [again] if problems and any(one.target for one in orders.guests) else []
+    progress = read(lambda db: guest_progress.of(db, operation))
+    for one in progress:
+        if one.vmid not in ordered:
+            problems.append(f"guest {one.vmid} stays behind: {one.detail.removesuffix('.')}")
+    if problems:
+        await context.report(Event.GUEST_NOT_STARTED, "; ".join(problems), Level.WARNING)
+        done = ", ".join(str(one.vmid) for one in progress if one.stage is GuestStage.DONE)
+        good = f"These guests are done: {done}. " if done else ""
+        raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
+    return ", ".join(map(str, ordered))
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    yield "A restore or a start that has begun continues in Proxmox VE."
+    if context.owes(unfinished.SETTLE_RESCUE.name):
+        yield f"If such a restore fails, its guest goes back to {context.node}."
+        yield "Its HA service and its replication jobs, if it has any, stay disabled."
+    yield "Guests that do not run stay on the list."
+
+
+# It fails instead of leaving a leftover, because the list has what is left to do.
+RECOVER_GUESTS = Step(
+    name="recover_guests",
+    title="Start or restore the guests",
+    do=_recover,
+    undo=unfinished.UNDO,
+    on_cancel=_on_cancel,
+)
+
+GUESTS = Definition(
+    phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])], on_start=_start
+)

@@ -1,0 +1,145 @@
+"""Words the recovery sheet. It quotes no error and no configuration file, because those can have secrets."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+from typing import Annotated, TypedDict
+
+from provd.admin.self_backup.nodes import DIRECTORY
+from provd.admin.self_backup.survival import NEEDED_OFFLINE
+from provd.domain.guests.infrastructure_guests import Proof, Server
+from provd.domain.recovery.forecast.result import BackupPlace, Failure, NodeForecast, Severity
+from provd.domain.text.wording import listed
+from provd.provisioning.manual_install.sheet.disks import SparedDisk, spared
+from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
+from provd.recovery.runbook.steps import RecoveryStep, steps_for
+from provd.store.admin.self_backup import Kind
+from provd.store.database import timestamp
+
+_CREDENTIALS = re.compile(r"(?<=://).*@|(?<=^//).*@|^[^/]*@|\?.*|[,;&# ]\w+=.*")
+
+
+class RecoverySheetNode(TypedDict):
+    name: str
+    address: str
+    """With its prefix length, if that is saved. Empty: unknown."""
+    details: Sequence[str]
+    """Its gateway, name server, VLAN, release and file system, as far as they are known."""
+    disks: Sequence[SparedDisk]
+    """Keep these. Empty: provd does not know them."""
+    unsaved: str
+    """The guests and volumes that are in no known copy if the machine is lost."""
+
+
+class RecoverySheetList(TypedDict):
+    name: str
+    """servers, backups, copies or ready."""
+    title: str
+    lines: Sequence[str]
+
+
+class RecoverySheet(TypedDict):
+    cluster: str
+    at: Annotated[str, datetime]
+    dashboard: str
+    ssh_port: int
+    warnings: Sequence[str]
+    legend: str
+    """How to read the commands."""
+    steps: Sequence[RecoveryStep]
+    nodes: Sequence[RecoverySheetNode]
+    lists: Sequence[RecoverySheetList]
+
+
+def recovery_sheet(facts: ClusterFacts) -> RecoverySheet:
+    lists = (
+        ("servers", "Servers, in the order of their start", list(_servers(facts))),
+        ("backups", "Backups of the guests", list(_backups(facts)) or ["provd knows none."]),
+        ("copies", "Copies of provd", list(_copies(facts)) or ["There are none."]),
+        ("ready", "Keep ready", NEEDED_OFFLINE),
+    )
+    return RecoverySheet(
+        cluster=facts.name,
+        at=timestamp(facts.at),
+        dashboard=without_credentials(facts.dashboard),
+        ssh_port=facts.ssh_port,
+        warnings=list(_warnings(facts)),
+        legend="Run the commands as root on provd's machine."
+        + (" NODE is the dead node, and ADDRESS its IP address." if facts.size > 1 else ""),
+        steps=steps_for(facts),
+        nodes=[_node(one) for one in facts.nodes],
+        lists=[{"name": name, "title": title, "lines": lines} for name, title, lines in lists if lines],
+    )
+
+
+def without_credentials(location: str) -> str:
+    """Removes the login, the query and mount options."""
+    return _CREDENTIALS.sub("", location)
+
+
+def _warnings(facts: ClusterFacts) -> Iterator[str]:
+    if not facts.nodes:
+        yield "provd knows no node yet. Connect your cluster, and print this sheet then."
+    elif facts.size > len(facts.nodes):
+        yield f"This sheet has only {len(facts.nodes)} of the {facts.size} nodes. Import the others."
+    if old := [one.name for one in facts.nodes if one.forecast.problem or not one.forecast.scenarios]:
+        yield f"There is no current forecast for {listed(old)}, so this sheet can be wrong or incomplete."
+    if fatal := [one.name for one in facts.nodes if one.severities("provd") - {Severity.NOTE}]:
+        yield f"provd itself may not survive the death of {listed(fatal)}. See the page Recovery."
+    if bare := [one.name for one in facts.nodes if not one.installer.has_settings]:
+        yield f"provd has no readable saved settings of {listed(bare)}."
+
+
+def _node(node: NodeFacts) -> RecoverySheetNode:
+    facts, address = node.installer, node.installer.address
+    details = [
+        *([f"gateway {address.gateway}", f"DNS {address.dns}"] if address else []),
+        facts.tag and f"VLAN {facts.tag}",
+        "LACP" if facts.lacp else "",
+        facts.release and f"Proxmox VE {facts.release}",
+        " ".join(filter(None, [facts.layout.filesystem, facts.layout.raid])),
+    ]
+    return RecoverySheetNode(
+        name=node.name,
+        address=str(address.cidr) if address else node.reached_at,
+        details=[one for one in details if one],
+        disks=spared(facts.disks),
+        unsaved=listed(list(_unsaved(node.forecast))),
+    )
+
+
+def _unsaved(forecast: NodeForecast) -> Iterator[str]:
+    scenario = forecast.scenario(Failure.MACHINE)
+    for guest in scenario.guests if scenario else ():
+        if keys := [one.key for one in guest.volumes if not one.is_saved]:
+            yield guest.label + ("" if len(keys) == len(guest.volumes) else f" ({listed(keys)})")
+
+
+def _servers(facts: ClusterFacts) -> Iterator[str]:
+    guests = defaultdict[int, list[Server]](list)
+    for server in facts.servers:
+        guests[server.vmid].append(server)
+    for vmid, roles in guests.items():
+        jobs = [("probably " if one.proof is Proof.NAME else "") + one.job for one in roles]
+        about = dict.fromkeys([*jobs, *(one.address for one in roles if one.address)])
+        yield f"{roles[0].label} on {facts.homes.get(vmid, 'an unknown node')}: {', '.join(about)}"
+
+
+def _backups(facts: ClusterFacts) -> Iterator[str]:
+    places = defaultdict[str, list[tuple[str, BackupPlace]]](list)
+    for node in facts.nodes:
+        for it in node.forecast.backup_places:
+            places[f"{it.storage} ({it.kind}): {without_credentials(it.location)}"].append((node.name, it))
+    for line, seen in places.items():
+        if servers := dict.fromkeys(it for _, one in seen for it in one.servers):
+            line += f"; needs {listed(servers)}"
+        if nodes := dict.fromkeys(name for name, one in seen if Failure.MACHINE not in one.survives):
+            line += f"; can die with {listed(nodes)}"
+        yield line + ("; encrypted, so keep its key" if any(one.is_encrypted for _, one in seen) else "")
+
+
+def _copies(facts: ClusterFacts) -> Iterator[str]:
+    for one in facts.copies:
+        place = f"{one.name}:{DIRECTORY}" if one.kind is Kind.NODE else without_credentials(one.name)
+        yield f"{place}, {one.taken_at:%Y-%m-%d}" + ("" if one.is_elsewhere else "; can die with provd")

@@ -1,0 +1,114 @@
+"""The steps after the death of a node, in their order for this cluster."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from provd import __version__
+from provd.domain.guests.infrastructure_guests import NETWORK
+from provd.domain.recovery.paused_replication import WITHOUT_PROVD
+from provd.domain.text.wording import listed
+from provd.recovery.forecast.side_effects.own_service import UNWATCHED
+from provd.recovery.runbook.facts import ClusterFacts
+from provd.store.admin.self_backup import Kind
+
+
+class RecoveryStep(TypedDict):
+    name: str
+    """off, provd, rescue, install, replace, guests or return."""
+    title: str
+    text: str
+    commands: Sequence[str]
+    """For root on provd's machine. Words in capitals stand for values."""
+
+
+def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
+    if not facts.nodes:
+        return []
+    is_alone = facts.size == 1
+    node, address = (facts.nodes[0].name, facts.nodes[0].ip) if is_alone else ("NODE", "ADDRESS")
+    # Where only some nodes need this consent, the commands ask for it.
+    needs = {one.forecast.lowers_votes for one in facts.nodes if one.forecast.scenarios}
+    votes = " --lower-expected-votes" if needs == {True} else ""
+    word = "--all-nodes-are-off" if is_alone else f"--old-system-is-off{votes}"
+    steps = [
+        _step("off", "Switch the dead node off", _switch_off(facts)),
+        _provd(facts),
+        _step(
+            "rescue", "Rescue the node's guests", _rescue(facts), f"provd host rescue {node} {word} --wait"
+        ),
+        _step(
+            "install",
+            "Install Proxmox VE from a USB stick",
+            "Take the old system disk out, unplug the data disks, and install on a new disk. For ZFS and "
+            "btrfs, the installer selects ALL disks. This shows what to enter"
+            + (", also for the VLAN or bond:" if _needs_console(facts) else ":"),
+            f"provd host sheet {node}",
+        ),
+        _step(
+            "replace",
+            "Replace the node",
+            "Connect the data disks again first. `pvenode cert info` at its console shows the fingerprint.",
+            f"provd host replace {node} --onto {address} {word} --wait",
+        ),
+        _step(
+            "guests",
+            "Restore and start the guests" + ("" if is_alone else " that are left"),
+            ("Begin with the servers, in the order below. " if facts.servers else "")
+            + "This shows what you can do for each guest:",
+            f"provd host guests {node}",
+        ),
+        _step("return", "Return the rescued guests", "They may restart.", f"provd host return {node} --wait"),
+    ]
+    return [one for one in steps if not (is_alone and one["name"] in ("rescue", "return"))]
+
+
+def _step(name: str, title: str, text: str, *commands: str) -> RecoveryStep:
+    return RecoveryStep(name=name, title=title, text=text, commands=commands)
+
+
+def _needs_console(facts: ClusterFacts) -> bool:
+    return any(one.installer.tag or one.installer.lacp for one in facts.nodes)
+
+
+def _switch_off(facts: ClusterFacts) -> str:
+    if names := [node.name for node in facts.nodes if node.stops(UNWATCHED)]:
+        return (
+            f"Keep all its disks. If {' or '.join(names)} has died, pull its plug, and get provd back before "
+            f"you start it. If provd cannot come back, protect the node yourself. {WITHOUT_PROVD} "
+            "For another node, check its power, cable and screen first, and pull its plug if it stays dead."
+        )
+    return "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks."
+
+
+def _provd(facts: ClusterFacts) -> RecoveryStep:
+    homes = [one.name for one in facts.nodes if one.stops("provd")]
+    title = "If provd is gone too, get it back"
+    text = f"It stops with {listed(homes)}. " if homes else ""
+    text += f"Use another machine with provd {__version__} or later. "
+    if any(one.role in NETWORK for one in facts.servers):
+        text += "DHCP and DNS may be down, so give it a free address in the network of the nodes. "
+    kept = [one for one in facts.copies if one.is_elsewhere]
+    holders = {one.name.lower() for one in kept if one.kind is Kind.NODE}.difference(homes)
+    if facts.size > 1 and (holder := next((one for one in facts.nodes if one.name in holders), None)):
+        text += "You need the recovery key, the cluster's root password, and any node that runs:"
+        return _step("provd", title, text, f"provd recovery restore {holder.ip}")
+    if any(one.kind is not Kind.NODE for one in kept):
+        text += "You need the recovery key, and your newest copy:"
+        return _step("provd", title, text, "provd recovery restore --file FILE")
+    text += (
+        "No copy of provd is known to survive its machine, so the node's saved settings would be lost. "
+        "Prevent it today, as in `provd manual recovery`, and print this sheet again."
+    )
+    return _step("provd", title, text)
+
+
+def _rescue(facts: ClusterFacts) -> str:
+    text = "They start on the other nodes" + (", servers first. " if facts.servers else ". ")
+    if any(one.forecast.lowers_votes for one in facts.nodes):
+        text += (
+            "The surviving node needs lowered votes. If it restarts while the dead one is off, run "
+            "`pvecm expected 1` at its console. "
+        )
+    if stuck := [one.name for one in facts.nodes if one.stops("quorum") and not one.forecast.lowers_votes]:
+        text += f"Quorum ends with {listed(stuck)}: run the command that the plan names, and repeat this. "
+    return text + "If no node is left, see `provd manual replace`."

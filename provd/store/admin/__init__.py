@@ -1,0 +1,1 @@
+"""The copies that provd makes of itself, and the takeover from one."""

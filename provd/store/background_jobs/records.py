@@ -1,0 +1,41 @@
+"""The last attempt and the last success of each duty and subject."""
+
+import sqlite3
+
+from provd.domain.background_jobs import Record
+from provd.store.database import Db, moment, optional_moment, timestamp
+
+Key = tuple[str, str]
+"""The name of a duty, and a subject."""
+
+
+def everything(db: Db) -> dict[Key, Record]:
+    return {(row["duty"], row["subject"]): _record(row) for row in db.execute("SELECT * FROM duties")}
+
+
+def find(db: Db, key: Key) -> Record | None:
+    row = db.execute("SELECT * FROM duties WHERE duty = ? AND subject = ?", key).fetchone()
+    return _record(row) if row is not None else None
+
+
+def put(db: Db, key: Key, record: Record) -> None:
+    times = (record.owed_since, record.tried_at, record.succeeded_at, record.late_since)
+    db.execute(
+        "INSERT OR REPLACE INTO duties VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+        (*key, *(timestamp(one) if one else None for one in times), record.failures, record.error),
+    )
+
+
+def delete(db: Db, key: Key) -> None:
+    db.execute("DELETE FROM duties WHERE duty = ? AND subject = ?", key)
+
+
+def _record(row: sqlite3.Row) -> Record:
+    return Record(
+        owed_since=moment(row["owed_since"]),
+        tried_at=optional_moment(row["tried_at"]),
+        succeeded_at=optional_moment(row["succeeded_at"]),
+        late_since=optional_moment(row["late_since"]),
+        failures=row["failures"],
+        error=row["error"],
+    )

@@ -1,0 +1,145 @@
+"""The list of all duties, and how each one stands.
+
+The records are kept in memory and saved from there, so they stay right while the database is not writable.
+"""
+
+from collections.abc import Awaitable, Callable, Collection
+from datetime import datetime, timedelta
+from functools import cached_property
+
+import trio
+from attrs import frozen
+
+from provd.domain.background_jobs import Duty, Record, Standing, judge
+from provd.domain.errors import StoreUnavailable
+from provd.domain.text.untrusted_json import one_line
+from provd.store.background_jobs import records
+from provd.store.background_jobs.records import Key
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import Db, Store, now
+from provd.store.retry import PAUSE_SECONDS
+
+SAVE_EVERY = timedelta(hours=1)
+"""Each write is an fsync, so attempts that are this frequent are saved at once only with a new result."""
+ERROR_LIMIT = 600
+
+
+@frozen
+class Assignment:
+    """A duty, with the functions that it needs. All but `work` must be cheap."""
+
+    duty: Duty
+    work: Callable[[str], Awaitable[str | None]] | None = None
+    """One attempt for a subject. Returns why it was no success. None: a loop of its own reports."""
+    subjects: Callable[[], Collection[str]] = lambda: ("",)
+    """For whom it is owed now. The records of all others are deleted."""
+    excuse: Callable[[str], str] = lambda _: ""
+    """Why a subject is neither tried nor overdue now. The owner must know that cause already."""
+    is_wanted: Callable[[str, Record], bool] = lambda _subject, _record: False
+    """Whether a subject is due before its time."""
+    pause: float = 60.0
+    """Seconds before the first search for due subjects, and at least between two."""
+    is_awaited: Callable[[], bool] | None = None
+    """Whether someone waits for the result. That cuts the pause short."""
+    at_start: bool = False
+    """It is also due when provd starts."""
+    at_once: int = 4
+
+    def is_owed(self, subject: str) -> bool:
+        return subject in self.subjects() and not self.excuse(subject)
+
+
+class Roster:
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self.assignments: dict[str, Assignment] = {}
+        self._saving = trio.Lock()
+        self._unsaved = ChangeSignal()
+        self._is_refused = False
+        """The last write has failed. Only `serve` tries again, so no duty waits for the database."""
+
+    @cached_property
+    def _saved(self) -> dict[Key, Record]:
+        return self._store.read(records.everything)
+
+    @cached_property
+    def _records(self) -> dict[Key, Record]:
+        return dict(self._saved)
+
+    def add(self, assignment: Assignment) -> None:
+        self.assignments[assignment.duty.name] = assignment
+
+    def record(self, duty: Duty, subject: str = "") -> Record | None:
+        return self._records.get((duty.name, subject))
+
+    async def report(
+        self, duty: Duty, subject: str = "", *, error: str = "", began: datetime | None = None
+    ) -> None:
+        """Record an attempt. Without `error`, it was a complete success."""
+        key, at = (duty.name, subject), began or now()
+        before = self._records.get(key) or Record(owed_since=at)
+        record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
+        if not self._is_refused and (duty.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
+            await self.save()
+        else:
+            await trio.lowlevel.checkpoint()
+
+    def standings(self) -> list[Standing]:
+        return [one for each in self.assignments.values() for one in self.standings_of(each.duty)]
+
+    def standings_of(self, duty: Duty) -> list[Standing]:
+        """Whoever asks also notices new, late and former subjects, so the answer depends on no other task."""
+        assignment, at, found = self.assignments[duty.name], now(), []
+        subjects = assignment.subjects()
+        for key in [key for key in self._records if key[0] == duty.name and key[1] not in subjects]:
+            del self._records[key]
+            self._unsaved.notify()
+        for subject in subjects:
+            before = self.record(duty, subject)
+            one = judge(
+                assignment.duty, subject, before or Record(owed_since=at), at, assignment.excuse(subject)
+            )
+            if one.record is not before:
+                self._records[duty.name, subject] = one.record
+                self._unsaved.notify()
+            found.append(one)
+        return found
+
+    async def serve(self) -> None:
+        """Save what `standings` notices, until cancelled."""
+        while True:
+            self.standings()
+            unsaved = self._unsaved.next()
+            await self.save()
+            with trio.move_on_after(SAVE_EVERY.total_seconds()):
+                await unsaved.wait()
+            if self._is_refused:
+                await trio.sleep(PAUSE_SECONDS)
+
+    async def save(self) -> None:
+        """If the database is unavailable, `serve` makes up for it."""
+
+        def write(db: Db) -> None:
+            for key in saved.keys() - present.keys():
+                records.delete(db, key)
+            for key, record in present.items() - saved.items():
+                records.put(db, key, record)
+
+        async with self._saving:
+            saved, present = self._saved, dict(self._records)
+            try:
+                if present != saved:
+                    await self._store.write(write)
+            except StoreUnavailable:
+                self._is_refused = True
+                self._unsaved.notify()
+            else:
+                self._saved, self._is_refused = present, False
+
+
+def _is_news(saved: Record | None, new: Record) -> bool:
+    return (
+        saved is None
+        or saved.tried_at is None
+        or (bool(saved.failures), saved.late_since) != (bool(new.failures), new.late_since)
+    )

@@ -1,0 +1,45 @@
+"""The disks that each rebuild may erase."""
+
+import json
+
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.hosts import HostId, OperationId
+from provd.store import operations
+from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.database import Db
+
+
+def put(db: Db, operation_id: OperationId, selection: DiskSelection) -> None:
+    db.execute(
+        "INSERT OR REPLACE INTO disk_selections (operation_id, record) VALUES (?, ?)",
+        (operation_id, to_json(selection)),
+    )
+
+
+def find(db: Db, operation_id: OperationId) -> DiskSelection | None:
+    """None: the operation installs nothing, or provd 0.4.7 or older has started it."""
+    row = db.execute("SELECT record FROM disk_selections WHERE operation_id = ?", (operation_id,)).fetchone()
+    return PARSER.structure(json.loads(row["record"]), DiskSelection) if row is not None else None
+
+
+def of_host(db: Db, host_id: HostId) -> DiskSelection | None:
+    """That of the host's active operation."""
+    operation = operations.active_on(db, host_id)
+    return find(db, operation.id) if operation is not None else None
+
+
+def of_failed_installations(db: Db, host_id: HostId) -> list[DiskSelection]:
+    """Those that got their answer file since the host was last ready or joining, according to the log."""
+    rows = db.execute(
+        """SELECT DISTINCT operation_id FROM activity WHERE host_id = ?1 AND after = 'installing' AND id > (
+               SELECT coalesce(max(id), 0) FROM activity
+                WHERE host_id = ?1 AND (before IN ('joining', 'ready') OR after IN ('joining', 'ready')))""",
+        (host_id,),
+    )
+    return [found for (operation_id,) in rows.fetchall() if (found := find(db, operation_id))]
+
+
+def is_asking(db: Db, host_id: HostId) -> bool:
+    """Whether the host's rebuild waits until an operator selects its disks."""
+    selection = of_host(db, host_id)
+    return selection is not None and bool(selection.question)

@@ -1,0 +1,18 @@
+"""The network that the checks of an operation have chosen for the first boot."""
+
+import json
+
+from provd.domain.hosts import OperationId
+from provd.domain.provisioning.first_network import FirstNetwork
+from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.database import Db
+
+
+def put(db: Db, operation_id: OperationId, network: FirstNetwork) -> None:
+    query = "INSERT INTO first_networks (operation_id, network) VALUES (?, ?)"
+    db.execute(query, (operation_id, to_json(network)))
+
+
+def of(db: Db, operation_id: OperationId) -> FirstNetwork | None:
+    row = db.execute("SELECT network FROM first_networks WHERE operation_id = ?", (operation_id,)).fetchone()
+    return PARSER.structure(json.loads(row["network"]), FirstNetwork) if row else None

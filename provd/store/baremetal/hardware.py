@@ -1,0 +1,117 @@
+"""The last hardware report of each host, and its earlier hardware."""
+
+import json
+from collections.abc import Callable
+from datetime import datetime
+
+import attrs
+from attrs import AttrsInstance, evolve, frozen
+
+from provd.domain.baremetal.hardware import Hardware, differences
+from provd.domain.disks.contents import Content
+from provd.domain.hosts import HostId, Mac
+from provd.domain.text.input_parser import new_parser
+from provd.store.baremetal.disk_contents import parse_content
+from provd.store.database import Db, moment, timestamp
+
+PARSER = new_parser(strict=False)
+PARSER.register_structure_hook(Content, parse_content)
+HISTORY_KEPT = 20
+"""Entries per host."""
+
+
+@frozen
+class Reported:
+    hardware: Hardware
+    at: datetime
+
+
+def get(db: Db, host_id: HostId) -> Reported | None:
+    """None: the machine has not sent a report yet."""
+    row = db.execute("SELECT report, reported_at FROM hardware WHERE host_id = ?", (host_id,)).fetchone()
+    if row is None:
+        return None
+    return Reported(PARSER.structure(json.loads(row["report"]), Hardware), moment(row["reported_at"]))
+
+
+def keep(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
+    """Store the report from the installer. It has only a part, so the rest of the same machine is kept."""
+    before = get(db, host_id)
+    if before is not None and before.hardware.identity == hardware.identity:
+        hardware = evolve(
+            before.hardware, product=hardware.product, installer=hardware.installer, links=hardware.links
+        )
+    _write(db, host_id, hardware, at)
+
+
+def update(db: Db, host_id: HostId, step: Callable[[Hardware], Hardware], at: datetime) -> None:
+    """Add what a later report contains."""
+    if (before := get(db, host_id)) is not None:
+        _write(db, host_id, step(before.hardware), at)
+
+
+@frozen(kw_only=True)
+class Entry:
+    """Hardware that a machine had for some time."""
+
+    hardware: Hardware
+    first_at: datetime
+    last_at: datetime
+    """The last report of it."""
+
+
+def history(db: Db, host_id: HostId) -> list[Entry]:
+    """Newest first."""
+    rows = db.execute("SELECT * FROM hardware_history WHERE host_id = ? ORDER BY id DESC", (host_id,))
+    return [
+        Entry(
+            hardware=PARSER.structure(json.loads(row["report"]), Hardware),
+            first_at=moment(row["first_at"]),
+            last_at=moment(row["last_at"]),
+        )
+        for row in rows
+    ]
+
+
+def remember(db: Db, host_id: HostId, at: datetime) -> str:
+    """Add the complete report to the history. Returns the differences, or an empty string."""
+    if (reported := get(db, host_id)) is None:
+        return ""
+    before = next(iter(history(db, host_id)), None)
+    changes = "; ".join(differences(before.hardware, reported.hardware)) if before is not None else ""
+    if before is not None and not changes:
+        db.execute(
+            """UPDATE hardware_history SET last_at = ?, report = ?
+                WHERE id = (SELECT max(id) FROM hardware_history WHERE host_id = ?)""",
+            (timestamp(at), to_json(reported.hardware), host_id),
+        )
+        return ""
+    db.execute(
+        "INSERT INTO hardware_history (host_id, first_at, last_at, report) VALUES (?, ?, ?, ?)",
+        (host_id, timestamp(at), timestamp(at), to_json(reported.hardware)),
+    )
+    db.execute(
+        """DELETE FROM hardware_history WHERE host_id = ? AND id NOT IN
+           (SELECT id FROM hardware_history WHERE host_id = ? ORDER BY id DESC LIMIT ?)""",
+        (host_id, host_id, HISTORY_KEPT),
+    )
+    return f"hardware changed since {before.last_at:%-d %B %Y}: {changes}" if before is not None else ""
+
+
+def _write(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
+    db.execute(
+        """INSERT INTO hardware (host_id, reported_at, report) VALUES (?, ?, ?)
+           ON CONFLICT (host_id)
+           DO UPDATE SET reported_at = excluded.reported_at, report = excluded.report""",
+        (host_id, timestamp(at), to_json(hardware)),
+    )
+
+
+def to_json(value: AttrsInstance) -> str:
+    """`PARSER` reads it."""
+    document = attrs.asdict(value, value_serializer=lambda _, __, inner: _plain(inner))
+    return json.dumps(document, ensure_ascii=False)
+
+
+def _plain(value: object) -> object:
+    return str(value) if isinstance(value, Mac) else value

@@ -1,0 +1,54 @@
+"""What inspections have found."""
+
+from provd.domain.baremetal.inspection import Inspection
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Operation
+from provd.store import operations
+from provd.store.baremetal import records
+from provd.store.database import Db
+
+
+def put(db: Db, operation_id: OperationId, inspection: Inspection) -> None:
+    db.execute(
+        "INSERT OR REPLACE INTO inspections (operation_id, record) VALUES (?, ?)",
+        (operation_id, records.dump(inspection)),
+    )
+
+
+def find(db: Db, operation_id: OperationId) -> Inspection | None:
+    """None: it is another kind of operation."""
+    row = db.execute("SELECT record FROM inspections WHERE operation_id = ?", (operation_id,)).fetchone()
+    return records.load(row["record"], Inspection) if row is not None else None
+
+
+def get(db: Db, operation_id: OperationId) -> Inspection:
+    inspection = find(db, operation_id)
+    assert inspection is not None, "written when the operation starts"
+    return inspection
+
+
+def latest(db: Db, host_id: HostId) -> OperationId | None:
+    row = db.execute(
+        """SELECT max(id) FROM inspections CROSS JOIN operations ON id = operation_id
+            WHERE host_id = ?""",
+        (host_id,),
+    ).fetchone()
+    return OperationId(row[0]) if row[0] is not None else None
+
+
+def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
+    """The host's last operation, if that is an inspection. Any other one may have changed the disks."""
+    for operation in operations.latest(db, 1, host_id=host_id):
+        if (inspection := find(db, operation.id)) is not None:
+            return operation, inspection
+    return None
+
+
+def open_hosts(db: Db) -> frozenset[HostId]:
+    """The hosts whose last operation is an inspection that runs or has succeeded."""
+    rows = db.execute(
+        """SELECT host_id FROM inspections CROSS JOIN operations AS o ON id = operation_id
+            WHERE coalesce(outcome, 'done') = 'done'
+              AND id = (SELECT max(id) FROM operations WHERE host_id = o.host_id)"""
+    )
+    return frozenset(HostId(row["host_id"]) for row in rows)

@@ -1,0 +1,88 @@
+"""The test installations. A row outlives the host of its virtual machine, and the machine itself."""
+
+import json
+import sqlite3
+from datetime import datetime
+
+from provd.domain.errors import NotFound
+from provd.domain.hosts import HostId, Mac, OperationId
+from provd.domain.provisioning.selftest import Proof, Selftest, SelftestRecord
+from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.database import Db, optional_moment, timestamp
+
+
+def put(db: Db, operation_id: OperationId, test: Selftest) -> None:
+    db.execute(
+        """INSERT INTO selftests (operation_id, test, mac) VALUES (?, ?, ?)
+           ON CONFLICT (operation_id) DO UPDATE SET test = excluded.test""",
+        (operation_id, to_json(test), str(test.vm.mac)),
+    )
+
+
+def get(db: Db, operation_id: OperationId) -> SelftestRecord:
+    row = db.execute("SELECT * FROM selftests WHERE operation_id = ?", (operation_id,)).fetchone()
+    if row is None:
+        raise NotFound(f"operation {operation_id} is no test installation")
+    return _record(row)
+
+
+def of_machine(db: Db, mac: Mac) -> SelftestRecord | None:
+    row = db.execute("SELECT * FROM selftests WHERE mac = ?", (str(mac),)).fetchone()
+    return _record(row) if row is not None else None
+
+
+def running_on(db: Db, host_id: HostId) -> OperationId | None:
+    """The test whose machine this host is."""
+    query = "SELECT operation_id FROM selftests JOIN hosts USING (mac) WHERE id = ?"
+    row = db.execute(query, (host_id,)).fetchone()
+    return OperationId(row[0]) if row is not None else None
+
+
+def latest(db: Db, limit: int) -> list[SelftestRecord]:
+    """Newest first, and also older ones whose machine exists."""
+    rows = db.execute(
+        """SELECT * FROM selftests
+            WHERE NOT is_gone OR operation_id IN (SELECT operation_id FROM selftests ORDER BY 1 DESC LIMIT ?)
+            ORDER BY operation_id DESC""",
+        (limit,),
+    )
+    return [_record(row) for row in rows]
+
+
+def left_over(db: Db) -> list[SelftestRecord]:
+    """Those whose operation has ended, and whose machine may exist."""
+    rows = db.execute(
+        """SELECT selftests.* FROM selftests JOIN operations ON id = operation_id
+            WHERE NOT is_gone AND outcome IS NOT NULL ORDER BY id"""
+    )
+    return [_record(row) for row in rows]
+
+
+def set_proof(db: Db, operation_id: OperationId, proof: Proof) -> None:
+    db.execute("UPDATE selftests SET proof = ? WHERE operation_id = ?", (to_json(proof), operation_id))
+
+
+def keep(db: Db, operation_id: OperationId, until: datetime) -> None:
+    query = "UPDATE selftests SET keep_until = ? WHERE operation_id = ?"
+    db.execute(query, (timestamp(until), operation_id))
+
+
+def set_ended(db: Db, operation_id: OperationId) -> None:
+    db.execute("UPDATE selftests SET has_ended = 1 WHERE operation_id = ?", (operation_id,))
+
+
+def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
+    query = "UPDATE selftests SET is_gone = ?, note = ?, keep_until = NULL WHERE operation_id = ?"
+    db.execute(query, (is_gone, note, operation_id))
+
+
+def _record(row: sqlite3.Row) -> SelftestRecord:
+    return SelftestRecord(
+        operation_id=OperationId(row["operation_id"]),
+        test=PARSER.structure(json.loads(row["test"]), Selftest),
+        proof=PARSER.structure(json.loads(row["proof"]), Proof) if row["proof"] else None,
+        keep_until=optional_moment(row["keep_until"]),
+        is_gone=bool(row["is_gone"]),
+        note=row["note"],
+        has_ended=bool(row["has_ended"]),
+    )

@@ -1,0 +1,77 @@
+"""The guests of dead members that still need something, and what operators have ordered for them."""
+
+import json
+from collections.abc import Iterable
+from datetime import datetime
+
+from provd.domain.cluster.cluster import Guest
+from provd.domain.guests.guest_orders import Finding, GuestOrders, GuestTask
+from provd.domain.hosts import HostId, OperationId
+from provd.store import operations, unfinished_steps
+from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.database import Db, moment, timestamp
+
+
+def of(db: Db, host_id: HostId, vmid: int | None = None) -> list[GuestTask]:
+    """With `vmid`, only that guest."""
+    query = "SELECT * FROM guest_tasks WHERE host_id = ? AND vmid = coalesce(?, vmid) ORDER BY vmid"
+    return [
+        GuestTask(
+            vmid=row["vmid"],
+            finding=PARSER.structure(json.loads(row["finding"]), Finding),
+            checked_at=moment(row["checked_at"]),
+            came_without=tuple(row["came_without"].split()),
+            is_provisional=bool(row["provisional"]),
+        )
+        for row in db.execute(query, (host_id, vmid))
+    ]
+
+
+def counts(db: Db) -> dict[HostId, int]:
+    """Of the hosts that have some."""
+    rows = db.execute("SELECT host_id, count(*) FROM guest_tasks GROUP BY host_id")
+    return {HostId(row[0]): row[1] for row in rows}
+
+
+def put(db: Db, host_id: HostId, vmid: int, finding: Finding, at: datetime, *, provisional: bool) -> None:
+    db.execute(
+        """INSERT INTO guest_tasks (host_id, vmid, finding, checked_at, provisional) VALUES (?, ?, ?, ?, ?)
+           ON CONFLICT DO UPDATE SET finding = excluded.finding, checked_at = excluded.checked_at,
+                                     provisional = provisional AND excluded.provisional""",
+        (host_id, vmid, to_json(finding), timestamp(at), provisional),
+    )
+
+
+def set_came_without(db: Db, host_id: HostId, vmid: int, keys: Iterable[str]) -> None:
+    query = "UPDATE guest_tasks SET came_without = ? WHERE host_id = ? AND vmid = ?"
+    db.execute(query, (" ".join(keys), host_id, vmid))
+
+
+def remove(db: Db, host_id: HostId, vmid: int) -> bool:
+    query = "DELETE FROM guest_tasks WHERE host_id = ? AND vmid = ?"
+    return db.execute(query, (host_id, vmid)).rowcount > 0
+
+
+def drop_settled(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
+    """Remove those that run or were deleted. `guests` are all that the cluster had at `seen_at`.
+
+    A restore takes a guest out of the cluster for a moment, so hosts with an operation are left alone. That
+    restore can outlast its operation.
+    """
+    statuses = {guest.vmid: guest.status for guest in guests}
+    rows = db.execute("SELECT host_id, vmid FROM guest_tasks WHERE checked_at < ?", (timestamp(seen_at),))
+    for host_id, vmid in rows.fetchall():
+        is_deleted = vmid not in statuses and unfinished_steps.SETTLE_RESCUE not in unfinished_steps.steps(
+            db, host_id
+        )
+        if (is_deleted or statuses.get(vmid) == "running") and operations.active_on(db, host_id) is None:
+            remove(db, host_id, vmid)
+
+
+def put_orders(db: Db, operation_id: OperationId, orders: GuestOrders) -> None:
+    db.execute("INSERT INTO guest_orders VALUES (?, ?)", (operation_id, to_json(orders)))
+
+
+def orders(db: Db, operation_id: OperationId) -> GuestOrders:
+    row = db.execute("SELECT orders FROM guest_orders WHERE operation_id = ?", (operation_id,)).fetchone()
+    return PARSER.structure(json.loads(row["orders"]), GuestOrders)

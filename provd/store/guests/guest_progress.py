@@ -1,0 +1,38 @@
+"""How far an operation has come with each guest."""
+
+from attrs import evolve
+
+from provd.domain.guests.guest_progress import GuestProgress, GuestStage
+from provd.domain.hosts import OperationId
+from provd.store import operations
+from provd.store.database import Db
+
+
+def of(db: Db, operation_id: OperationId) -> list[GuestProgress]:
+    """In the order of the operation's plan."""
+    rows = db.execute("SELECT * FROM guest_progress WHERE operation_id = ? ORDER BY rowid", (operation_id,))
+    found = [GuestProgress(row["vmid"], GuestStage(row["stage"]), row["node"], row["detail"]) for row in rows]
+    if not found or operations.get(db, operation_id).active:
+        return found
+    return [
+        one if one.stage.has_ended else evolve(one, stage=GuestStage.INTERRUPTED, detail="") for one in found
+    ]
+
+
+def put(db: Db, operation_id: OperationId, *guests: GuestProgress) -> None:
+    for one in guests:
+        db.execute(
+            """INSERT INTO guest_progress VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE
+               SET stage = excluded.stage, node = excluded.node, detail = excluded.detail""",
+            (operation_id, one.vmid, one.stage, one.node, one.detail),
+        )
+
+
+def receiving(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]:
+    """The members on which running operations still have to bring guests up, in lower case."""
+    rows = db.execute(
+        """SELECT lower(node) FROM guest_progress WHERE stage NOT IN (?, ?) AND node != ''
+              AND operation_id IN (SELECT id FROM operations WHERE outcome IS NULL AND id IS NOT ?)""",
+        (GuestStage.DONE, GuestStage.FAILED, except_for),
+    )
+    return frozenset(row[0] for row in rows)

@@ -1,0 +1,104 @@
+"""The archives of rebuilds. They have their own SQLite file, which is in no backup and shrinks again.
+
+The file refers to hosts and operations by ID and time, because the IDs repeat after a restore.
+"""
+
+import sqlite3
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from datetime import datetime
+from pathlib import Path
+
+from provd.domain.cluster.config_backup import Archive
+from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.operations import Operation
+from provd.store.database import Db, Store, explain, migrate, moment, timestamp
+
+SCHEMA = """\
+CREATE TABLE chunks (id BLOB PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
+CREATE TABLE trees (id INTEGER PRIMARY KEY, key_id TEXT NOT NULL, sealed_root BLOB) STRICT;
+CREATE TABLE tree_chunks (
+    tree_id           INTEGER NOT NULL REFERENCES trees (id) ON DELETE CASCADE,
+    chunk_id          BLOB NOT NULL,
+    PRIMARY KEY (tree_id, chunk_id)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX trees_by_chunk ON tree_chunks (chunk_id);
+CREATE TABLE archives (
+    id                INTEGER PRIMARY KEY AUTOINCREMENT,
+    host_id           INTEGER NOT NULL,
+    registered_at     TEXT NOT NULL,                -- of the host
+    operation_id      INTEGER NOT NULL,
+    started_at        TEXT NOT NULL,                -- of the operation
+    taken_at          TEXT NOT NULL,
+    tree_id           INTEGER NOT NULL REFERENCES trees (id),
+    files             INTEGER NOT NULL,
+    size              INTEGER NOT NULL
+) STRICT;
+"""
+
+
+@contextmanager
+def open_archives(path: Path) -> Iterator[Store]:
+    """Creates the file if necessary. Close it soon, so that deleting it frees its space.
+
+    Raises `StoreError`, but never `StoreUnavailable`, because nothing should wait for this file.
+    """
+    try:
+        with closing(_open(path)) as store:
+            yield store
+    except StoreDamaged as exc:
+        raise StoreError(f"{path} is damaged. Delete it, if you can do without its archives") from exc
+    except StoreUnavailable as exc:
+        raise StoreError(str(exc)) from exc
+
+
+def _open(path: Path) -> Store:
+    try:
+        if not path.exists():
+            for suffix in ("-wal", "-shm"):
+                path.with_name(path.name + suffix).unlink(missing_ok=True)
+            path.touch(mode=0o600)
+        with closing(sqlite3.connect(path, isolation_level=None)) as db:
+            if not path.stat().st_size:
+                db.execute("PRAGMA auto_vacuum = FULL")
+            migrate(db, [SCHEMA])
+        return Store(path, overwrites_deleted=False)
+    except OSError as exc:
+        raise StoreError(f"cannot open {path}: {exc.strerror}") from exc
+    except sqlite3.Error as exc:
+        raise explain(path, exc, "cannot be opened") or exc from exc
+
+
+def add(db: Db, host: Host, operation: Operation, tree: int, files: int, size: int, at: datetime) -> None:
+    owner = (host.id, timestamp(host.registered_at), operation.id, timestamp(operation.started_at))
+    db.execute(
+        "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
+        (*owner, timestamp(at), tree, files, size),
+    )
+
+
+def remove(db: Db, archive_id: int) -> None:
+    db.execute("DELETE FROM archives WHERE id = ?", (archive_id,))
+
+
+def everything(db: Db) -> list[Archive]:
+    """Newest first."""
+    return [
+        Archive(
+            id=row["id"],
+            host_id=row["host_id"],
+            registered_at=moment(row["registered_at"]),
+            operation_id=row["operation_id"],
+            started_at=moment(row["started_at"]),
+            taken_at=moment(row["taken_at"]),
+            tree=row["tree_id"],
+            files=row["files"],
+            size=row["size"],
+        )
+        for row in db.execute("SELECT * FROM archives ORDER BY id DESC")
+    ]
+
+
+def trees(db: Db) -> set[int]:
+    return {one.tree for one in everything(db)}

@@ -1,0 +1,208 @@
+"""The snapshots of each host. They are deleted with it."""
+
+import json
+import sqlite3
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+
+import cattrs
+
+from provd.domain.background_jobs import Record
+from provd.domain.cluster.config_backup import SAVING, NodeFacts, Snapshot
+from provd.domain.errors import ContentDamaged, NotFound
+from provd.domain.hosts import HostId, OperationId
+from provd.store.background_jobs import records
+from provd.store.database import Db, moment, timestamp
+
+KEPT = 5
+"""How many snapshots of a host are kept: regular ones, those of rebuilds, and those without files.
+
+A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
+"""
+WEEKS, MONTHS = 4, 6
+"""The newest one is kept for each of so many weeks and months that have one."""
+HELD = 5
+"""How many are kept because the next one has lost essential files."""
+
+_HAS_FILES = "(tree_id IS NOT NULL OR seal_context IS NOT NULL)"
+
+
+def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFacts, at: datetime) -> int:
+    cursor = db.execute(
+        "INSERT INTO snapshots (host_id, operation_id, taken_at, facts) VALUES (?, ?, ?, ?)",
+        (host_id, operation_id, timestamp(at), _json(facts)),
+    )
+    return cursor.lastrowid or 0
+
+
+def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
+    """An operation gets its own copy, whose facts it can change. Raises `NotFound`."""
+    cursor = db.execute(
+        """INSERT INTO snapshots
+                  (host_id, operation_id, taken_at, facts, seal_context, sealed_archive, tree_id)
+           SELECT host_id, ?, taken_at, facts, seal_context, sealed_archive, tree_id
+             FROM snapshots WHERE id = ?""",
+        (operation_id, snapshot_id),
+    )
+    if not cursor.rowcount:
+        raise NotFound(f"the saved settings {snapshot_id} were deleted")
+    return cursor.lastrowid or 0
+
+
+def prune(db: Db) -> None:
+    """Their content stays until the next `content.sweep`."""
+    for row in db.execute("SELECT DISTINCT host_id FROM snapshots").fetchall():
+        unpinned = _select(db, "host_id = ? AND NOT pinned", row["host_id"])
+        old = {one.id for one in unpinned} - {one.id for one in _to_keep(unpinned)}
+        db.executemany("DELETE FROM snapshots WHERE id = ?", [(one,) for one in old])
+
+
+def _to_keep(newest_first: Sequence[Snapshot]) -> Iterator[Snapshot]:
+    def kind_of(one: Snapshot) -> tuple[bool, ...]:
+        return one.has_archive, one.is_regular, one.facts.half_restored
+
+    for kind in set(map(kind_of, newest_first)):
+        yield from [one for one in newest_first if kind_of(one) == kind][:KEPT]
+    regular = [one for one in newest_first if one.is_regular and not one.facts.half_restored]
+    yield from [one for one in regular if one.held][:HELD]
+    for period, count in (("%G-%V", WEEKS), ("%Y-%m", MONTHS)):
+        newest: dict[str, Snapshot] = {}
+        for one in regular:
+            newest.setdefault(one.taken_at.strftime(period), one)
+        yield from list(newest.values())[:count]
+
+
+def set_facts(db: Db, snapshot_id: int, facts: NodeFacts) -> None:
+    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (_json(facts), snapshot_id))
+
+
+def set_missing(db: Db, snapshot_id: int, missing: str) -> None:
+    db.execute("UPDATE snapshots SET missing = ? WHERE id = ?", (missing, snapshot_id))
+
+
+def set_changes(db: Db, snapshot_id: int, changes: Sequence[str]) -> None:
+    db.execute("UPDATE snapshots SET changes = ? WHERE id = ?", (json.dumps(changes), snapshot_id))
+
+
+def set_lost(db: Db, snapshot_id: int, lost: Sequence[str], before: int) -> None:
+    """The snapshot `before` still has these essential files, so it is held."""
+    db.execute("UPDATE snapshots SET lost = ? WHERE id = ?", (json.dumps(lost), snapshot_id))
+    db.execute("UPDATE snapshots SET held = 1 WHERE id = ?", (before,))
+
+
+def set_tree(db: Db, snapshot_id: int, tree: int) -> None:
+    db.execute(
+        "UPDATE snapshots SET tree_id = ?, seal_context = NULL, sealed_archive = NULL WHERE id = ?",
+        (tree, snapshot_id),
+    )
+
+
+def trees(db: Db) -> set[int]:
+    return {row["tree_id"] for row in db.execute("SELECT tree_id FROM snapshots WHERE tree_id IS NOT NULL")}
+
+
+def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
+    """Its tree, or the sealed tar.gz file of an earlier release with its context. Raises `ContentDamaged`."""
+    query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
+    if (row := db.execute(query, (snapshot_id,)).fetchone()) is None:
+        raise ContentDamaged(f"the saved settings {snapshot_id} were deleted")
+    tree: int | None = row["tree_id"]
+    return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
+
+
+def of_earlier_releases(db: Db) -> list[Snapshot]:
+    """Those with a tar.gz file instead of a tree."""
+    return _select(db, "seal_context IS NOT NULL")
+
+
+def pin(db: Db, host_id: HostId, snapshot_id: int) -> None:
+    unpin(db, host_id)
+    db.execute("UPDATE snapshots SET pinned = 1 WHERE id = ?", (snapshot_id,))
+
+
+def unpin(db: Db, host_id: HostId) -> None:
+    db.execute("UPDATE snapshots SET pinned = 0 WHERE host_id = ? AND pinned", (host_id,))
+
+
+def find(db: Db, snapshot_id: int) -> Snapshot | None:
+    return _newest(db, "snapshots.id = ?", snapshot_id)
+
+
+def pinned(db: Db, host_id: HostId) -> Snapshot | None:
+    return _newest(db, "host_id = ? AND pinned", host_id)
+
+
+def latest(db: Db, host_id: HostId) -> Snapshot | None:
+    """The newest one with files. That of a half-restored system counts only if there is no other."""
+    return min(history(db, host_id), key=lambda one: one.is_regular and one.facts.half_restored, default=None)
+
+
+def history(db: Db, host_id: HostId) -> list[Snapshot]:
+    """Those with files, newest first."""
+    return _select(db, f"host_id = ? AND {_HAS_FILES}", host_id)
+
+
+def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, Snapshot]]:
+    """With the time at which each was saved, or last found unchanged on the host."""
+    kept, attempt = history(db, host_id), last_attempt(db, host_id)
+    compared = next(((one.taken_at, one.tree) for one in kept if one.is_regular), None)
+
+    def current_at(one: Snapshot) -> datetime:
+        # An operation's copy has the time and the files of its original.
+        if attempt and attempt.succeeded_at and (one.taken_at, one.tree) == compared:
+            return max(one.taken_at, attempt.succeeded_at)
+        return one.taken_at
+
+    return [(current_at(one), one) for one in kept]
+
+
+def history_by_host(db: Db) -> dict[str, list[Snapshot]]:
+    """By the name of each host that has one."""
+    query = f"SELECT id, hostname FROM hosts WHERE id IN (SELECT host_id FROM snapshots WHERE {_HAS_FILES})"
+    return {row["hostname"]: history(db, row["id"]) for row in db.execute(query).fetchall()}
+
+
+def last_attempt(db: Db, host_id: HostId) -> Record | None:
+    """At its last success, the host was as in its newest regular snapshot."""
+    row = db.execute("SELECT hostname FROM hosts WHERE id = ?", (host_id,)).fetchone()
+    return records.find(db, (SAVING.name, row["hostname"])) if row is not None else None
+
+
+def taken_by(db: Db, operation_id: OperationId) -> Snapshot | None:
+    return _newest(db, "operation_id = ?", operation_id)
+
+
+def _newest(db: Db, condition: str, value: int) -> Snapshot | None:
+    return next(iter(_select(db, condition, value)), None)
+
+
+def _select(db: Db, condition: str, *values: int) -> list[Snapshot]:
+    rows = db.execute(
+        f"""SELECT snapshots.id, operation_id, taken_at, facts, {_HAS_FILES} AS has_files, pinned, missing,
+                   changes, tree_id, lost, held, damaged
+              FROM snapshots LEFT JOIN trees ON trees.id = tree_id
+             WHERE {condition} ORDER BY snapshots.id DESC""",
+        values,
+    )
+    return [_snapshot(row) for row in rows]
+
+
+def _snapshot(row: sqlite3.Row) -> Snapshot:
+    return Snapshot(
+        id=row["id"],
+        operation_id=row["operation_id"],
+        taken_at=moment(row["taken_at"]),
+        facts=cattrs.structure(json.loads(row["facts"]), NodeFacts),
+        has_archive=bool(row["has_files"]),
+        pinned=bool(row["pinned"]),
+        missing=row["missing"],
+        changes=tuple(json.loads(row["changes"])) if row["changes"] is not None else None,
+        tree=row["tree_id"],
+        lost=tuple(json.loads(row["lost"])),
+        held=bool(row["held"]),
+        damaged=bool(row["damaged"]),
+    )
+
+
+def _json(facts: NodeFacts) -> str:
+    return json.dumps(cattrs.unstructure(facts))

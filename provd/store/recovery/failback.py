@@ -1,0 +1,108 @@
+"""The guests that provd has rescued from each host."""
+
+import json
+from collections.abc import Iterable
+from datetime import datetime
+
+from attrs import AttrsInstance, asdict, evolve
+
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.recovery.failback import OldVolume, RescuedGuest, ReturnOrders, Spare
+from provd.store.baremetal.hardware import PARSER
+from provd.store.database import Db, moment, timestamp
+
+_PARSER = PARSER.copy()
+_PARSER.register_structure_hook(datetime, lambda text, _: moment(text))
+
+
+def _json(value: AttrsInstance) -> str:
+    return json.dumps(asdict(value), default=timestamp)
+
+
+def of(db: Db, host_id: HostId) -> dict[int, RescuedGuest]:
+    rows = db.execute("SELECT * FROM rescued_guests WHERE host_id = ? ORDER BY vmid", (host_id,))
+    return {row["vmid"]: _PARSER.structure(json.loads(row["record"]), RescuedGuest) for row in rows}
+
+
+def by_host(db: Db, vmid: int) -> dict[HostId, RescuedGuest]:
+    """A guest has several records if its target has died too."""
+    rows = db.execute("SELECT * FROM rescued_guests WHERE vmid = ?", (vmid,))
+    return {
+        HostId(row["host_id"]): _PARSER.structure(json.loads(row["record"]), RescuedGuest) for row in rows
+    }
+
+
+def put(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
+    query = "INSERT OR REPLACE INTO rescued_guests VALUES (?, ?, ?)"
+    db.execute(query, (host_id, guest.vmid, _json(guest)))
+
+
+def forget(db: Db, host_id: HostId, vmid: int) -> None:
+    db.execute("DELETE FROM rescued_guests WHERE host_id = ? AND vmid = ?", (host_id, vmid))
+
+
+def release(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
+    """The guest no longer has to return. Its volumes stay protected."""
+    put_spares(db, host_id, guest.spares(guest.volumes))
+    forget(db, host_id, guest.vmid)
+
+
+def spares(db: Db, host_id: HostId) -> list[Spare]:
+    rows = db.execute("SELECT record FROM spare_volumes WHERE host_id = ? ORDER BY name", (host_id,))
+    return [_PARSER.structure(json.loads(row["record"]), Spare) for row in rows]
+
+
+def put_spares(db: Db, host_id: HostId, found: Iterable[Spare]) -> None:
+    rows = [(host_id, one.volume.name, _json(one)) for one in found]
+    db.executemany("INSERT OR REPLACE INTO spare_volumes VALUES (?, ?, ?)", rows)
+
+
+def forget_spare(db: Db, host_id: HostId, name: str) -> None:
+    db.execute("DELETE FROM spare_volumes WHERE host_id = ? AND name = ?", (host_id, name))
+
+
+def forget_volume(db: Db, host_id: HostId, name: str) -> None:
+    forget_spare(db, host_id, name)
+    for guest in of(db, host_id).values():
+        if (rest := tuple(one for one in guest.volumes if one.name != name)) != guest.volumes:
+            put(db, host_id, evolve(guest, volumes=rest))
+
+
+def put_volume(db: Db, host_id: HostId, volume: OldVolume) -> None:
+    """Replace what is recorded about the old volume with this name."""
+    same = [spare for spare in spares(db, host_id) if spare.volume.name == volume.name]
+    put_spares(db, host_id, [evolve(spare, volume=volume) for spare in same])
+    for guest in of(db, host_id).values():
+        volumes = tuple(volume if old.name == volume.name else old for old in guest.volumes)
+        if volumes != guest.volumes:
+            put(db, host_id, evolve(guest, volumes=volumes))
+
+
+def old_volumes(db: Db, host_id: HostId) -> list[Spare]:
+    """The spare ones, and those of the guests that have not returned."""
+    waiting = (one for guest in of(db, host_id).values() for one in guest.spares(guest.volumes))
+    return [*spares(db, host_id), *waiting]
+
+
+def hosts(db: Db) -> dict[HostId, str]:
+    """The names of those that have rescued guests or spare volumes."""
+    rows = db.execute(
+        """SELECT id, hostname FROM hosts
+            WHERE id IN (SELECT host_id FROM rescued_guests UNION SELECT host_id FROM spare_volumes)"""
+    )
+    return {HostId(row["id"]): row["hostname"] for row in rows}
+
+
+def kept(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
+    """All old volumes, each with the name of its host and its guest."""
+    each = ((name, one) for host_id, name in hosts(db).items() for one in old_volumes(db, host_id))
+    return frozenset((name, one.guest.vmid, one.volume) for name, one in each)
+
+
+def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:
+    db.execute("INSERT INTO return_orders VALUES (?, ?)", (operation_id, _json(orders)))
+
+
+def orders(db: Db, operation_id: OperationId) -> ReturnOrders:
+    row = db.execute("SELECT orders FROM return_orders WHERE operation_id = ?", (operation_id,)).fetchone()
+    return _PARSER.structure(json.loads(row["orders"]), ReturnOrders)

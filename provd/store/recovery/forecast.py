@@ -1,0 +1,58 @@
+"""The last forecast for each node, and what provd keeps from one round to the next."""
+
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+
+from attrs import field, frozen
+from cattrs.preconf.json import make_converter
+
+from provd.domain.recovery.forecast.changes import Known
+from provd.domain.recovery.forecast.expendable import Mark
+from provd.domain.recovery.forecast.result import NodeForecast
+from provd.store.database import Db
+
+_JSON = make_converter()
+
+
+@frozen(kw_only=True)
+class ForecastRecord:
+    marks: tuple[Mark, ...] = ()
+    known: Known | None = None
+    """None: there was no result yet."""
+    homes: Mapping[int, str] = field(factory=dict)
+    """The node of each guest when the last round began."""
+    activity_id: int = 0
+    """The newest row of the activity log at that time."""
+
+
+def everyone(db: Db) -> dict[str, NodeForecast]:
+    """By the name of the node, in lower case."""
+    found = (_parse(row["result"]) for row in db.execute("SELECT result FROM forecasts"))
+    return {one.node.lower(): one for one in found}
+
+
+def replace_all(db: Db, results: Iterable[NodeForecast]) -> None:
+    """A node that is no host is left out."""
+    db.execute("DELETE FROM forecasts")
+    rows = [(_JSON.dumps(one), one.node.lower()) for one in results]
+    db.executemany("INSERT INTO forecasts SELECT id, ? FROM hosts WHERE hostname = ?", rows)
+
+
+def record(db: Db) -> ForecastRecord:
+    row = db.execute("SELECT record FROM forecast_record").fetchone()
+    return _JSON.loads(row["record"], ForecastRecord) if row is not None else ForecastRecord()
+
+
+def put_record(db: Db, new: ForecastRecord) -> None:
+    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (_JSON.dumps(new),))
+
+
+def forget(db: Db) -> None:
+    db.execute("DELETE FROM forecasts")
+    db.execute("DELETE FROM forecast_record")
+
+
+@lru_cache(maxsize=32)
+def _parse(text: str) -> NodeForecast:
+    """Pages read the results again after each commit."""
+    return _JSON.loads(text, NodeForecast)

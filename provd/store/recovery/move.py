@@ -1,0 +1,20 @@
+"""Which nodes wait for their new disk or machine. It follows from their leftovers and steps."""
+
+from provd.domain.activity import Event
+from provd.domain.hosts import HostId
+from provd.domain.recovery.move import Move
+from provd.store import activity, operations, steps, unfinished_steps
+from provd.store.database import Db
+
+SWITCH_OFF, WAITS = "switch_off", "move"
+"""The names of steps. The join of the new system also resolves the leftover `WAITS`."""
+
+
+def of(db: Db, host_id: HostId) -> Move | None:
+    if WAITS not in unfinished_steps.steps(db, host_id):
+        return None
+    prepared_by = steps.last_planned(db, host_id, SWITCH_OFF)
+    if prepared_by is None or (off_at := operations.get(db, prepared_by).finished_at) is None:
+        return None
+    has_run = activity.has_in(db, prepared_by, [Event.MOVE_OUTDATED])
+    return Move(prepared_by=prepared_by, off_at=off_at, has_run_again=has_run)

@@ -1,0 +1,49 @@
+"""What the operator has decided for each replacement."""
+
+import json
+
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Kind, Stage
+from provd.domain.recovery.replace import FormerHost, Replacement
+from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.database import Db
+
+LOCKED_OUT = "remove_dead"
+"""The leftover of a node that the cluster still lists, although its old system lacks the corosync key."""
+
+
+def put(db: Db, operation_id: OperationId, replacement: Replacement) -> None:
+    query = "INSERT INTO replacements (operation_id, replacement) VALUES (?, ?)"
+    db.execute(query, (operation_id, to_json(replacement)))
+
+
+def set_former(db: Db, operation_id: OperationId, former: FormerHost) -> None:
+    db.execute("UPDATE replacements SET former = ? WHERE operation_id = ?", (to_json(former), operation_id))
+
+
+def former(db: Db, operation_id: OperationId) -> FormerHost | None:
+    """None: the operation has not changed its host, or an earlier release has."""
+    row = db.execute("SELECT former FROM replacements WHERE operation_id = ?", (operation_id,)).fetchone()
+    return PARSER.structure(json.loads(row["former"]), FormerHost) if row and row["former"] else None
+
+
+def of_host(db: Db, host_id: HostId) -> list[Replacement]:
+    """Newest first."""
+    rows = db.execute(
+        """SELECT replacement FROM replacements JOIN operations ON id = operation_id
+            WHERE host_id = ? ORDER BY id DESC""",
+        (host_id,),
+    )
+    return [PARSER.structure(json.loads(row["replacement"]), Replacement) for row in rows]
+
+
+def current(db: Db, host_id: HostId) -> Replacement | None:
+    """The last one, unless the host has left its cluster for a rebuild since."""
+    row = db.execute(
+        """SELECT replacement FROM operations
+             LEFT JOIN replacements ON id = replacements.operation_id
+             LEFT JOIN departures ON id = departures.operation_id
+            WHERE host_id = ? AND (replacement IS NOT NULL OR (kind = ? AND stage = ?)) ORDER BY id DESC""",
+        (host_id, Kind.REBUILD, Stage.LEFT),
+    ).fetchone()
+    return PARSER.structure(json.loads(row[0]), Replacement) if row and row[0] else None

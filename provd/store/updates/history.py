@@ -1,0 +1,159 @@
+"""Puts rollouts, operations and the windows of the schedule together as runs.
+
+None of these rows expires, and the history reads nothing from the log, which does.
+"""
+
+import json
+import sqlite3
+from bisect import bisect_left
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+
+from attrs import Factory, evolve, frozen
+
+from provd.domain.hosts import OperationId
+from provd.domain.operations import Kind, Outcome
+from provd.domain.updates.results import Attempt, History, RunState, UpdateRun
+from provd.domain.updates.schedule import NOT_STARTED, STARTED_BY, RunResult
+from provd.store import operations
+from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.updates import results as update_results
+
+_ROLLOUTS = """
+    SELECT 'rollout' AS type, renewals.id, kind, started_by, started_at, ended_at, paused, closes_at,
+           result, message, nodes, renewals.after_operation, last_operation
+      FROM renewals LEFT JOIN scheduled_runs ON at = ended_at AND result IN ('failed', 'unfinished')
+     WHERE kind IN ('update', 'restart') ORDER BY renewals.after_operation, renewals.id"""
+_OPERATIONS = """
+    SELECT 'operation' AS type, id, kind, hostname, started_at FROM operations
+     WHERE kind IN ('update', 'restart')"""
+_WINDOWS = """
+    SELECT 'window' AS type, id, at AS started_at, result, message, after_operation FROM scheduled_runs
+     WHERE result IN ('not_started', 'up_to_date')"""
+
+
+@frozen
+class _Outline:
+    """Enough of a run to sort and filter it."""
+
+    row: sqlite3.Row
+    ids: list[OperationId] = Factory(list)
+    nodes: Mapping[str, str] = Factory(dict)
+    """Those of a rollout, each with the reason why it was taken out, if it was."""
+
+    def includes(self, operation: sqlite3.Row) -> bool:
+        """For an operation that has started after this rollout."""
+        last = self.row["last_operation"]
+        is_meant = operation["kind"] == self.row["kind"] and operation["hostname"] in self.nodes
+        return is_meant and (last is None or operation["id"] <= last)
+
+    @property
+    def position(self) -> tuple[float, str, int]:
+        """The clock can be wrong, so it only orders the runs between two operations."""
+        number = min(self.ids) if self.ids else self.row["after_operation"] + 0.5
+        return number, self.row["started_at"], self.row["id"]
+
+
+def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> History:
+    """With `package`, only the attempts that have changed a package with that text in its name."""
+    wanted = update_results.changing(db, package) if package.strip() else None
+    found = [one for one in _outlines(db) if wanted is None or not wanted.isdisjoint(one.ids)]
+    runs, has_more = _runs(db, found[offset : offset + limit]), len(found) > offset + limit
+    if wanted is None:
+        return History(runs=runs, has_more=has_more)
+    runs = tuple(
+        evolve(run, attempts=tuple(one for one in run.attempts if one.operation.id in wanted)) for run in runs
+    )
+    return History(runs=runs, has_more=has_more, unsearched=update_results.count_unsearched(db))
+
+
+def rollout_ended_at(db: Db, at: datetime) -> UpdateRun | None:
+    rollouts = (one for one in _outlines(db) if one.row["type"] == "rollout")
+    return next(iter(_runs(db, [one for one in rollouts if one.row["ended_at"] == timestamp(at)])), None)
+
+
+def _outlines(db: Db) -> list[_Outline]:
+    """The newest first."""
+    rollouts = [_Outline(row, nodes=json.loads(row["nodes"])) for row in db.execute(_ROLLOUTS)]
+    found = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
+    starts = [one.row["after_operation"] for one in rollouts]
+    for row in db.execute(_OPERATIONS):
+        last = rollouts[count - 1] if (count := bisect_left(starts, row["id"])) else None
+        if last and last.includes(row):
+            last.ids.append(row["id"])
+        else:
+            found.append(_Outline(row, [row["id"]]))
+    return sorted(found, key=lambda one: one.position, reverse=True)
+
+
+def _runs(db: Db, outlines: Sequence[_Outline]) -> tuple[UpdateRun, ...]:
+    ids = [number for one in outlines for number in one.ids]
+    results = update_results.of_each(db, ids)
+    attempts = {one.id: Attempt(one, results[one.id]) for one in operations.several(db, ids)}
+
+    def run(outline: _Outline, own: Sequence[Attempt]) -> UpdateRun:
+        if outline.row["type"] == "rollout":
+            return _rollout(outline.row, own, outline.nodes)
+        return _single(own[0]) if own else _window(outline.row)
+
+    return tuple(run(one, [attempts[number] for number in sorted(one.ids)]) for one in outlines)
+
+
+def _window(row: sqlite3.Row) -> UpdateRun:
+    return UpdateRun(
+        key=f"window-{row['id']}",
+        state=RunState.SKIPPED if row["result"] == RunResult.NOT_STARTED else RunState.UP_TO_DATE,
+        started_by=STARTED_BY,
+        is_scheduled=True,
+        started_at=moment(row["started_at"]),
+        ended_at=moment(row["started_at"]),
+        reason=row["message"].removeprefix(f"{NOT_STARTED}: "),
+    )
+
+
+def _single(attempt: Attempt) -> UpdateRun:
+    one = attempt.operation
+    return UpdateRun(
+        key=f"operation-{one.id}",
+        kind=one.kind,
+        state=RunState(one.outcome or (RunState.PAUSED if one.paused else RunState.RUNNING)),
+        started_by=one.started_by,
+        started_at=one.started_at,
+        ended_at=one.finished_at,
+        reason=(one.paused or one.reason.cause).rstrip("."),
+        attempts=(attempt,),
+    )
+
+
+def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, str]) -> UpdateRun:
+    last = {one.operation.hostname: one.operation for one in attempts}.values()
+    reached = {one.hostname for one in last}
+    waiting = tuple(name for name in nodes if name not in reached)
+    ended_at, reason = optional_moment(row["ended_at"]), ""
+    if ended_at is None or any(one.active for one in last):
+        state, reason, ended_at = RunState.PAUSED if row["paused"] else RunState.RUNNING, row["paused"], None
+    elif row["result"]:
+        state, reason = RunState(row["result"]), row["message"]
+    elif broken := [one for one in last if one.outcome is not Outcome.DONE]:
+        has_failed = any(one.outcome is Outcome.FAILED for one in broken)
+        state = RunState.FAILED if has_failed else RunState.CANCELLED
+        reason = "; ".join(f"{one.hostname}: {one.reason.cause.rstrip('.')}" for one in broken)
+    elif waiting or not attempts:
+        late = ", ".join(name for name in waiting if not nodes[name]) if waiting else "the first node"
+        state, reason = RunState.UNFINISHED, late and f"it ended before {late}"
+    else:
+        state = RunState.DONE
+    if taken_out := [f"{name} was {nodes[name]}" for name in waiting if nodes[name]]:
+        reason = "; ".join(filter(None, [reason.rstrip("."), *taken_out]))
+    return UpdateRun(
+        key=f"rollout-{row['id']}",
+        kind=Kind(row["kind"]),
+        state=state,
+        started_by=row["started_by"],
+        is_scheduled=row["closes_at"] is not None,
+        started_at=moment(row["started_at"]),
+        ended_at=ended_at,
+        reason=reason,
+        attempts=tuple(attempts),
+        not_reached=waiting,
+    )

@@ -1,0 +1,172 @@
+"""The pending updates of members, and how far each update has come."""
+
+import json
+from datetime import timedelta
+
+from attrs import asdict, frozen
+from cattrs import structure
+
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.updates.packages import Running, UpdateReport, Updates
+from provd.store.database import Db, moment, timestamp
+
+INSTALL_STEP = "install_updates"
+
+
+@frozen(kw_only=True)
+class Progress:
+    is_scheduled: bool = False
+    may_restart: bool = False
+    shut_down_guests: bool = False
+    unpin_kernel: bool = False
+    logged_lines: int = 0
+    """How many lines of apt's output are in the operation's log."""
+    before_apt: Running | None = None
+    """None: provd has not started apt."""
+    before_restart: Running | None = None
+    """None: provd has not requested a restart."""
+    next_kernel: str = ""
+    """The one that the restart is to start."""
+    old_kernel: str = ""
+    """The one to which the member returns if that fails. Empty: it tries no new kernel."""
+    reset_helps: bool = False
+    """A reset starts the old kernel."""
+
+
+def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
+    """None also if the host was installed since."""
+    row = db.execute(
+        """SELECT * FROM pending_updates WHERE host_id = ?1 AND NOT EXISTS
+                  (SELECT * FROM operations WHERE host_id = ?1 AND answered_at > asked_at)""",
+        (host_id,),
+    ).fetchone()
+    if row is None:
+        return None
+    found, seconds = json.loads(row["report"]), row["hindered_seconds"]
+    if not isinstance(found, str):
+        found["previous_kernel"] = row["previous_kernel"]
+    return UpdateReport(
+        at=moment(row["asked_at"]),
+        updates=found if isinstance(found, str) else structure(found, Updates),
+        hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
+    )
+
+
+def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
+    """No-op if the host was removed meanwhile."""
+    found = report.updates if isinstance(report.updates, str) else asdict(report.updates)
+    hindered = report.hindered_after(report_of(db, host_id))
+    db.execute(
+        """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)
+           SELECT id, ?, ?, ? FROM hosts WHERE id = ?
+               ON CONFLICT (host_id) DO UPDATE SET asked_at = excluded.asked_at, report = excluded.report,
+                  hindered_seconds = excluded.hindered_seconds""",
+        (
+            timestamp(report.at),
+            json.dumps(found),
+            hindered.total_seconds() if hindered is not None else None,
+            host_id,
+        ),
+    )
+    if isinstance(report.updates, Updates):
+        db.execute(
+            """UPDATE pending_updates SET previous_kernel = kernel, kernel = :kernel
+                WHERE host_id = :host AND kernel != :kernel""",
+            {"kernel": report.updates.kernel, "host": host_id},
+        )
+
+
+def outdated(db: Db) -> frozenset[str]:
+    """The hosts that had pending updates when they were asked last."""
+    rows = db.execute(
+        """SELECT hostname FROM pending_updates JOIN hosts ON id = host_id
+            WHERE json_array_length(report, '$.packages')"""
+    )
+    return frozenset(row["hostname"] for row in rows)
+
+
+def failed_kernels(db: Db) -> dict[str, str]:
+    """Each with a node on which its last trial failed, and that does not run it by now."""
+    rows = db.execute(
+        """SELECT next_kernel, hostname, steps.outcome = 'failed'
+                  AND json_extract(report, '$.kernel') IS NOT next_kernel AS has_failed
+             FROM updates CROSS JOIN steps USING (operation_id) CROSS JOIN operations ON id = operation_id
+                  LEFT JOIN pending_updates USING (host_id)
+            WHERE old_kernel != '' AND before_restart IS NOT NULL
+              AND (name, steps.outcome) IN
+                  (VALUES ('wait_for_boot', 'failed'), ('check_kernel', 'failed'), ('check_kernel', 'done'))
+            ORDER BY operation_id"""
+    )
+    last = {(row["next_kernel"], row["hostname"]): row["has_failed"] for row in rows}
+    return {kernel: node for (kernel, node), has_failed in last.items() if has_failed}
+
+
+def begin(
+    db: Db,
+    operation_id: OperationId,
+    *,
+    may_restart: bool,
+    shut_down_guests: bool = False,
+    is_scheduled: bool = False,
+    unpin_kernel: bool = False,
+) -> None:
+    db.execute(
+        "INSERT INTO updates (operation_id, may_restart, shut_down_guests, is_scheduled, unpin_kernel)"
+        " VALUES (?, ?, ?, ?, ?)",
+        (operation_id, may_restart, shut_down_guests, is_scheduled, unpin_kernel),
+    )
+
+
+def progress(db: Db, operation_id: OperationId) -> Progress:
+    row = db.execute("SELECT * FROM updates WHERE operation_id = ?", (operation_id,)).fetchone()
+    if row is None:
+        return Progress()
+    return Progress(
+        is_scheduled=bool(row["is_scheduled"]),
+        may_restart=bool(row["may_restart"]),
+        shut_down_guests=bool(row["shut_down_guests"]),
+        unpin_kernel=bool(row["unpin_kernel"]),
+        logged_lines=row["logged_lines"],
+        before_apt=_running(row["before_apt"]),
+        before_restart=_running(row["before_restart"]),
+        next_kernel=row["next_kernel"],
+        old_kernel=row["old_kernel"],
+        reset_helps=bool(row["reset_helps"]),
+    )
+
+
+def _running(text: str | None) -> Running | None:
+    return structure(json.loads(text), Running) if text else None
+
+
+def set_logged(db: Db, operation_id: OperationId, lines: int) -> None:
+    db.execute("INSERT OR IGNORE INTO updates (operation_id, may_restart) VALUES (?, 0)", (operation_id,))
+    db.execute("UPDATE updates SET logged_lines = ? WHERE operation_id = ?", (lines, operation_id))
+
+
+def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> None:
+    """The first one stays, so that a member never restarts twice."""
+    db.execute(
+        "UPDATE updates SET before_restart = coalesce(before_restart, ?) WHERE operation_id = ?",
+        (json.dumps(asdict(running)), operation_id),
+    )
+
+
+def withdraw_restart(db: Db, operation_id: OperationId) -> None:
+    db.execute("UPDATE updates SET before_restart = NULL WHERE operation_id = ?", (operation_id,))
+
+
+def set_before_apt(db: Db, operation_id: OperationId, running: Running) -> None:
+    text = json.dumps(asdict(running))
+    db.execute("UPDATE updates SET before_apt = ? WHERE operation_id = ?", (text, operation_id))
+
+
+def set_next_kernel(db: Db, operation_id: OperationId, kernel: str) -> None:
+    db.execute("UPDATE updates SET next_kernel = ? WHERE operation_id = ?", (kernel, operation_id))
+
+
+def set_trial(db: Db, operation_id: OperationId, old_kernel: str, *, reset_helps: bool) -> None:
+    db.execute(
+        "UPDATE updates SET old_kernel = ?, reset_helps = ? WHERE operation_id = ?",
+        (old_kernel, reset_helps, operation_id),
+    )

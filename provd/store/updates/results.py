@@ -1,0 +1,73 @@
+"""The result of each update and restart."""
+
+import json
+from collections.abc import Collection
+
+from attrs import asdict
+from cattrs import structure
+
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.updates.observations import Looks
+from provd.domain.updates.results import UpdateResult
+from provd.store.database import Db
+
+
+def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Looks | None = None) -> None:
+    """Without `looks`, the result is final."""
+    db.execute(
+        "INSERT OR REPLACE INTO update_results (operation_id, result, looks) VALUES (?, ?, ?)",
+        (operation_id, json.dumps(asdict(result)), json.dumps(asdict(looks)) if looks else None),
+    )
+
+
+def of(db: Db, operation_id: OperationId) -> UpdateResult:
+    return of_each(db, [operation_id])[operation_id]
+
+
+def of_each(db: Db, ids: Collection[OperationId]) -> dict[OperationId, UpdateResult]:
+    rows = db.execute(
+        """SELECT operation_id, result FROM update_results
+            WHERE operation_id IN (SELECT value FROM json_each(?))""",
+        (json.dumps(list(ids)),),
+    )
+    found = {row["operation_id"]: structure(json.loads(row["result"]), UpdateResult) for row in rows}
+    return dict.fromkeys(ids, UpdateResult()) | found
+
+
+def looks_of(db: Db, operation_id: OperationId) -> Looks | None:
+    row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
+    return structure(json.loads(row["looks"]), Looks) if row and row["looks"] else None
+
+
+def left_open(db: Db, host_id: HostId) -> list[OperationId]:
+    """The ended operations whose result is not final, unless the host was installed since."""
+    rows = db.execute(
+        """SELECT id FROM update_results CROSS JOIN operations AS one ON id = operation_id
+            WHERE looks IS NOT NULL AND host_id = ?1 AND outcome IS NOT NULL AND NOT EXISTS
+                  (SELECT * FROM operations WHERE host_id = ?1 AND id > one.id AND answered_at NOTNULL)""",
+        (host_id,),
+    )
+    return [row["id"] for row in rows]
+
+
+def changing(db: Db, package: str) -> set[OperationId]:
+    """The operations that have changed a package with this text in its name."""
+    rows = db.execute(
+        """SELECT operation_id FROM update_results WHERE instr(result, ?1) AND EXISTS
+                  (SELECT * FROM json_each(result, '$.packages')
+                    WHERE instr(json_extract(value, '$.name'), ?1))""",
+        (package.strip().lower(),),
+    )
+    return {row["operation_id"] for row in rows}
+
+
+def count_unsearched(db: Db) -> int:
+    """The ended updates that may have changed more packages than their result has."""
+    [count] = db.execute(
+        """SELECT count(*) FROM operations LEFT JOIN update_results ON operation_id = id
+            WHERE kind = 'update' AND outcome IS NOT NULL
+              AND (json_extract(result, '$.packages') IS NULL OR json_extract(result, '$.is_partial'))
+              AND NOT EXISTS (SELECT * FROM steps WHERE steps.operation_id = id
+                                 AND name = 'install_updates' AND steps.started_at IS NULL)"""
+    ).fetchone()
+    return int(count)

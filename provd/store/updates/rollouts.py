@@ -1,0 +1,209 @@
+"""Renewals of the cluster: their hosts in order, each with its last rebuild since the renewal started."""
+
+import json
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from itertools import takewhile
+from types import MappingProxyType
+
+from provd.domain.cluster.untested import Untested
+from provd.domain.errors import Conflict
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Kind
+from provd.domain.provisioning.restore import Restore
+from provd.domain.updates.rollout import ROLLED, Pause, Renewal, Turn, Window
+from provd.store import hosts, operations, steps, unfinished_steps
+from provd.store.cluster import baselines, safeguards
+from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.updates import pending
+
+
+def start(
+    db: Db,
+    host_ids: Sequence[HostId],
+    *,
+    started_by: str,
+    restart_guests: bool,
+    window: Window | None,
+    at: datetime,
+    kind: Kind = Kind.REBUILD,
+    restore: Restore = Restore.ESSENTIALS,
+    accept_untested: Sequence[Untested] = (),
+    restart_hosts: bool = True,
+    shut_down_guests: bool = False,
+    unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
+    closes_at: datetime | None = None,
+    troubles: frozenset[str] = frozenset(),
+    offline: Sequence[str] = (),
+) -> None:
+    """Raises `Conflict` if there is an active one. `offline` names the nodes that therefore get no turn."""
+    require_none(db)
+    nodes = {hosts.get(db, one).hostname: "" for one in host_ids} | dict.fromkeys(offline, "offline")
+    cursor = db.execute(
+        "INSERT INTO renewals"
+        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
+        " shut_down_guests, closes_at, accepted_troubles, nodes, after_operation)"
+        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        (
+            started_by,
+            timestamp(at),
+            restart_guests,
+            str(window or ""),
+            kind,
+            restore,
+            " ".join(accept_untested),
+            restart_hosts,
+            shut_down_guests,
+            timestamp(closes_at) if closes_at is not None else None,
+            safeguards.to_json(troubles),
+            json.dumps(nodes),
+        ),
+    )
+    db.executemany(
+        "INSERT INTO renewal_hosts (renewal_id, position, host_id, unarchived, since_operation)"
+        " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        [
+            (cursor.lastrowid, position, host_id, safeguards.to_json(unarchived.get(host_id)))
+            for position, host_id in enumerate(host_ids)
+        ],
+    )
+    for host_id in host_ids:
+        baselines.put_turn(db, hosts.get(db, host_id))
+
+
+def require_none(db: Db) -> None:
+    """Raises `Conflict` if there is an active one."""
+    if (former := latest(db)) is not None and former.active:
+        raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
+
+
+def latest(db: Db) -> Renewal | None:
+    row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
+    if row is None:
+        return None
+    return Renewal(
+        kind=Kind(row["kind"]),
+        started_by=row["started_by"],
+        started_at=moment(row["started_at"]),
+        ended_at=optional_moment(row["ended_at"]),
+        restart_guests=bool(row["restart_guests"]),
+        restart_hosts=bool(row["restart_hosts"]),
+        shut_down_guests=bool(row["shut_down_guests"]),
+        window=Window.parse(row["window"]) if row["window"] else None,
+        closes_at=optional_moment(row["closes_at"]),
+        restore=Restore(row["restore"]),
+        accept_untested=tuple(map(Untested, row["accept_untested"].split())),
+        paused=row["paused"],
+        accepted_troubles=safeguards.from_json(row["accepted_troubles"]) or frozenset(),
+        turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
+    )
+
+
+def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
+    rows = db.execute(
+        """WITH attempts AS (
+               SELECT id, host_id FROM operations
+                WHERE kind IN (:kind, :retry)
+                  AND started_at >= (SELECT started_at FROM renewals WHERE id = :renewal))
+           SELECT host_id, accepted_operation, unarchived,
+                  (SELECT max(id) FROM operations WHERE host_id = one.host_id AND id > since_operation
+                      AND kind IN (:kind, :retry)) AS operation_id,
+                  (since_operation, host_id) IN attempts AS is_retry,
+                  host_id IN (SELECT host_id FROM attempts JOIN steps ON operation_id = id
+                               WHERE name IN ('archive', 'release') AND outcome = 'done'
+                               GROUP BY id HAVING count(*) = 2) AS is_archived
+             FROM renewal_hosts AS one WHERE renewal_id = :renewal ORDER BY position""",
+        {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": renewal_id},
+    ).fetchall()
+    return [
+        Turn(
+            host_id=HostId(row["host_id"]),
+            hostname=hosts.get(db, HostId(row["host_id"])).hostname,
+            operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
+            unarchived=safeguards.from_json(row["unarchived"]),
+            is_retry=bool(row["is_retry"]),
+            is_archived=bool(row["is_archived"]),
+            failed_steps=()
+            if row["operation_id"] in (None, row["accepted_operation"])
+            else _failed_steps(db, row["host_id"], row["operation_id"]),
+        )
+        for row in rows
+    ]
+
+
+def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[str, ...]:
+    """Without those that were repaired or dismissed since."""
+    owed = unfinished_steps.steps(db, host_id)
+    return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in owed)
+
+
+def unverified(db: Db, host_id: HostId) -> list[pending.Progress]:
+    """The last attempts of the active rollout that were cancelled before they had verified the host."""
+    rows = db.execute(
+        """SELECT id, outcome = 'cancelled' AND NOT EXISTS (
+                      SELECT * FROM steps WHERE operation_id = id
+                         AND name = 'verify_member' AND steps.outcome = 'done') AS is_open
+             FROM operations
+            WHERE host_id = ? AND outcome IS NOT NULL AND kind IN (
+                      SELECT kind FROM renewals
+                       WHERE renewals.ended_at IS NULL AND renewals.started_at <= operations.started_at)
+            ORDER BY id DESC""",
+        (host_id,),
+    ).fetchall()
+    return [pending.progress(db, row["id"]) for row in takewhile(lambda row: row["is_open"], rows)]
+
+
+def pause(db: Db, why: Pause | str) -> None:
+    why = Pause(why) if isinstance(why, str) else why
+    db.execute(
+        "UPDATE renewals SET paused = ?, paused_for_operation = ?, paused_for_troubles = ?"
+        " WHERE ended_at IS NULL",
+        (why.reason, why.operation_id, safeguards.to_json(why.troubles)),
+    )
+
+
+def resume(db: Db) -> None:
+    """Failed and cancelled rebuilds no longer count, so their hosts wait again.
+
+    Failed steps and troubles are accepted only if this pause has named them to the operator.
+    """
+    renewal = latest(db)
+    if renewal is None:
+        return
+    row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
+    accepted = renewal.accepted_troubles.union(safeguards.from_json(row["paused_for_troubles"]) or ())
+    db.execute(
+        "UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (safeguards.to_json(accepted), row["id"])
+    )
+    for turn in renewal.turns:
+        if turn.operation is not None and turn.operation.id == row["paused_for_operation"]:
+            db.execute(
+                "UPDATE renewal_hosts SET accepted_operation = ? WHERE host_id = ?",
+                (turn.operation.id, turn.host_id),
+            )
+        if turn.operation is not None and not turn.done and not turn.running:
+            db.execute(
+                "UPDATE renewal_hosts SET since_operation = ? WHERE host_id = ? AND renewal_id ="
+                " (SELECT max(id) FROM renewals)",
+                (turn.operation.id, turn.host_id),
+            )
+    pause(db, "")
+
+
+def leave_out(db: Db, host_id: HostId) -> None:
+    db.execute(
+        "UPDATE renewals SET nodes = json_patch(nodes, json_object(?, 'left out')) WHERE ended_at IS NULL",
+        (hosts.get(db, host_id).hostname,),
+    )
+    db.execute(
+        "DELETE FROM renewal_hosts WHERE host_id = ? AND renewal_id = (SELECT max(id) FROM renewals)",
+        (host_id,),
+    )
+
+
+def end(db: Db, at: datetime) -> None:
+    db.execute(
+        "UPDATE renewals SET ended_at = ?, paused = '',"
+        " last_operation = (SELECT coalesce(max(id), 0) FROM operations) WHERE ended_at IS NULL",
+        (timestamp(at),),
+    )

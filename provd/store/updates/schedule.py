@@ -1,0 +1,109 @@
+"""The schedule of updates, and what became of each of its windows."""
+
+import sqlite3
+from datetime import datetime
+
+from provd.domain.errors import Conflict
+from provd.domain.operations import Operation
+from provd.domain.updates.rollout import Window
+from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension
+from provd.store import operations
+from provd.store.database import Db, moment, timestamp
+
+
+def get(db: Db) -> Schedule | None:
+    row = db.execute("SELECT * FROM update_schedule").fetchone()
+    if row is None:
+        return None
+    return Schedule(
+        weekday=Weekday(row["weekday"]),
+        week=Week(row["week"]),
+        window=Window.parse(row["window"]),
+        timezone=row["timezone"],
+        restart_guests=bool(row["restart_guests"]),
+        shut_down_guests=bool(row["shut_down_guests"]),
+        restart_hosts=bool(row["restart_hosts"]),
+    )
+
+
+def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
+    """`skipped` names a window that is not to be used."""
+    db.execute(
+        "INSERT OR REPLACE INTO update_schedule VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)",
+        (
+            schedule.weekday,
+            schedule.week,
+            str(schedule.window),
+            schedule.restart_guests,
+            schedule.shut_down_guests,
+            schedule.restart_hosts,
+            skipped,
+            schedule.timezone,
+        ),
+    )
+
+
+def set_zone(db: Db, name: str) -> None:
+    db.execute("UPDATE update_schedule SET timezone = ? WHERE timezone IS NULL", (name,))
+
+
+def remove(db: Db) -> None:
+    db.execute("DELETE FROM update_schedule")
+
+
+def used(db: Db) -> frozenset[str]:
+    """The names of the windows in which nothing starts any more."""
+    rows = db.execute("SELECT opening FROM scheduled_runs UNION ALL SELECT skipped FROM update_schedule")
+    return frozenset(row["opening"] for row in rows)
+
+
+def run_in(db: Db, opening: Opening) -> Run | None:
+    return _run(db.execute("SELECT * FROM scheduled_runs WHERE opening = ?", (opening.name,)).fetchone())
+
+
+def add_run(db: Db, opening: Opening, run: Run) -> None:
+    db.execute(
+        "INSERT INTO scheduled_runs (opening, at, result, message, after_operation)"
+        " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        (opening.name, timestamp(run.at), run.result, run.message),
+    )
+
+
+def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
+    """No-op if none is running."""
+    db.execute(
+        "UPDATE scheduled_runs SET result = ?, message = ?, at = ? WHERE result = ?",
+        (result, message, timestamp(at), RunResult.RUNNING),
+    )
+
+
+def last_run(db: Db) -> Run | None:
+    """The one that is running, if a later window could not start because of it."""
+    row = db.execute(
+        "SELECT * FROM scheduled_runs ORDER BY result = ? DESC, id DESC LIMIT 1", (RunResult.RUNNING,)
+    ).fetchone()
+    return _run(row)
+
+
+def _run(row: sqlite3.Row | None) -> Run | None:
+    return Run(at=moment(row["at"]), result=RunResult(row["result"]), message=row["message"]) if row else None
+
+
+def failures(db: Db) -> list[Operation]:
+    """The updates and restarts that did not succeed, whoever started them, except the accepted ones."""
+    rows = db.execute(
+        """SELECT id FROM operations
+            WHERE kind IN ('update', 'restart') AND outcome IN ('failed', 'cancelled')
+              AND id NOT IN accepted_failures ORDER BY +id"""
+    ).fetchall()
+    return [operations.get(db, row["id"]) for row in rows]
+
+
+def require_no_failure(db: Db) -> None:
+    """For a run that has begun. Raises `Conflict`."""
+    if why := suspension(failures(db)):
+        raise Conflict(why)
+
+
+def accept_failures(db: Db) -> None:
+    db.executemany("INSERT INTO accepted_failures VALUES (?)", [(one.id,) for one in failures(db)])

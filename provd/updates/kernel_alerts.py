@@ -1,0 +1,84 @@
+"""The concerns about kernels: a pin holds a newer one back, or old ones pile up."""
+
+from collections.abc import Iterator, Mapping
+
+from attrs import evolve
+
+from provd.domain.hosts import Host
+from provd.domain.text.wording import counted, size
+from provd.domain.updates.kernels import Pin, oldest_first
+from provd.domain.updates.packages import Updates
+from provd.host_os.apt.checks import BOOT, KERNEL_BYTES, PACKAGES, RESERVE
+from provd.host_os.kernels import pins
+from provd.monitoring.health.alerts import Action, Concern, Finding, Unseen, on_page
+from provd.monitoring.health.nodes import states
+from provd.store.database import Db
+from provd.store.monitoring import node_readings
+from provd.store.updates import pending
+
+PINNED, OLD = "pinned_kernel", "old_kernels"
+MANY = 5
+ROOM = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}
+"""The bytes for two more kernels, so that the advice comes before an update is refused."""
+AMPLE = {path: 5 * room for path, room in ROOM.items()}
+"""With so much room, even many old kernels do no harm. Most nodes that have run for a year have them."""
+
+
+def of_kernels(db: Db) -> tuple[Finding, ...]:
+    return tuple(_findings(db))
+
+
+def _findings(db: Db) -> Iterator[Finding]:
+    for state, host in states(db, node_readings.everyone(db)).values():
+        if host is None:
+            continue
+        last = pending.report_of(db, host.id)
+        # An operation pins the running kernel during a trial.
+        if last is None or isinstance(last.updates, str) or state.operation is not None:
+            yield from (Unseen(name=name, subject=host.hostname) for name in (PINNED, OLD))
+            continue
+        if (pin := last.updates.pin) is not None:
+            yield of_pin(host, pin, pending.failed_kernels(db))
+        yield from of_old_kernels(host, last.updates)
+
+
+def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
+    """Only the first kernel after a failed one is news: an accepted pin is meant to hold the others back."""
+    facts = {pin.kernel}
+    if pin.newer not in failed:
+        own = (kernel for kernel, node in failed.items() if node == host.hostname)
+        facts.add(f"an untried kernel after {oldest_first([pin.kernel, *own])[-1]}")
+    if not pin.can_unpin:
+        action = Action(label="Check for updates", href="/updates", command="provd cluster updates --refresh")
+    elif pin.is_installed:
+        action = on_page(host, "Try the newest kernel…", "restart --unpin-kernel", "#unpin")
+    else:
+        action = on_page(host, "Update…", "update", "#update")
+    return Concern(
+        name=PINNED,
+        message=pins.describe(host.hostname, pin, failed),
+        action=evolve(action, advice=pins.advise(pin, failed)),
+        host=host,
+        facts=frozenset(facts),
+        can_accept=True,
+    )
+
+
+def of_old_kernels(host: Host, found: Updates) -> Iterator[Concern]:
+    count = len(found.old_kernels)
+    tight = [one for one in found.space if one.free < ROOM.get(one.path, 0)]
+    if count < (1 if tight else MANY) or all(one.free >= AMPLE.get(one.path, 0) for one in found.space):
+        return
+    room = f", and only {size(tight[0].free)} free in {tight[0].path}" if tight else ""
+    advice = "Each update by provd removes old kernels, also without a restart."
+    if tight:
+        first = " ".join(found.old_kernels[0].packages)
+        advice += f" If it lacks the room, run `dpkg --purge {first}` on the node first."
+    yield Concern(
+        name=OLD,
+        message=f"{host.hostname} has {counted(count, 'old kernel')} that it does not need{room}.",
+        action=on_page(host, "Update…", "update --no-restart", "#update", advice),
+        host=host,
+        facts=frozenset(one.path for one in tight),
+        can_accept=True,
+    )

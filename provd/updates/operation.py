@@ -1,0 +1,171 @@
+"""The update or restart of a running member, and the start and end of a maintenance."""
+
+from attrs import evolve
+
+from provd.cluster.drain import shutdown
+from provd.cluster.drain import steps as guests
+from provd.cluster.final_backup import restore
+from provd.cluster.replication import steps as replication
+from provd.domain.activity import Event, NewActivity
+from provd.domain.hosts import Host
+from provd.domain.operations import Departure, Kind, Operation, OperationOptions
+from provd.host_os.ceph import steps as ceph
+from provd.operations.context import Services
+from provd.operations.definition import Definition, Phase
+from provd.operations.step import Situation, Step
+from provd.recovery.move import steps as move
+from provd.store.cluster import departures, safeguards
+from provd.store.host_changes import Change
+from provd.store.updates import pending
+from provd.updates.steps import fencing, old_kernels, packages, prepare, reboot, restart, result, verify
+
+STARTED = {
+    Kind.UPDATE: Event.UPDATE_STARTED,
+    Kind.RESTART: Event.RESTART_STARTED,
+    Kind.MAINTENANCE: Event.MAINTENANCE_REQUESTED,
+    Kind.RETURN: Event.MAINTENANCE_END_REQUESTED,
+}
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    """The departure stays at its first stage, because the member never leaves."""
+    assert options.member is not None, "the checks require it"
+    departures.put(change.db, operation.id, Departure.of(options.member, options))
+    safeguards.put(change.db, operation.id, options.safeguards)
+    pending.begin(
+        change.db,
+        operation.id,
+        may_restart=options.may_restart,
+        shut_down_guests=options.shut_down_guests,
+        is_scheduled=options.is_scheduled,
+        unpin_kernel=options.unpin_kernel,
+    )
+    message = f"{operation.noun} started by {operation.started_by}"
+    change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
+
+
+def _if_restarted(*steps: Step) -> list[Step]:
+    """`EXPECT_RESTART` and `DECIDE_RESTART` add them."""
+    return [evolve(step, when=lambda _: False) for step in steps]
+
+
+def _if_owed(step: Step) -> Step:
+    """A member that an operator has put into maintenance stays there."""
+    return evolve(step, when=lambda it: it.options.drain and step.name in it.owed)
+
+
+def _always_if_owed(step: Step) -> Step:
+    return evolve(step, when=lambda it: step.name in it.owed)
+
+
+def _was_drained(it: Situation) -> bool:
+    """The move of the only node involves no HA maintenance."""
+    return guests.END_MAINTENANCE.name in it.owed or not move.GO_BACK.when(it)
+
+
+_EMPTYING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
+"""They precede apt if a restart is expected, and follow it if one turns out to be due."""
+
+_RESTARTING = (
+    Phase(
+        "turn",
+        "Prepare to restart",
+        _if_restarted(replication.SUSPEND_REPLICATION, prepare.HOLD_CEPH, fencing.DISARM_HA),
+    ),
+    Phase("restart", "Restart", _if_restarted(reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT)),
+    Phase(
+        "return",
+        "Return to service",
+        [
+            *_if_restarted(reboot.CHECK_KERNEL),
+            verify.VERIFY_MEMBER,
+            _always_if_owed(shutdown.START_AGAIN),
+            _always_if_owed(fencing.ARM_HA),
+            _if_owed(ceph.END_NOOUT),
+            _if_owed(replication.RESUME_REPLICATION),
+            _if_owed(guests.END_MAINTENANCE_AND_WAIT),
+            _always_if_owed(shutdown.RETURN_TO_HA),
+            _if_owed(guests.RETURN_GUESTS),
+            _if_owed(ceph.WAIT_FOR_CEPH),
+            old_kernels.REMOVE_KERNELS,
+            result.RECORD_RESULT,
+        ],
+    ),
+)
+
+UPDATE = Definition(
+    phases=[
+        Phase(
+            "packages",
+            "Install updates",
+            [
+                prepare.WAIT_FOR_TURN,
+                packages.CHECK_UPDATES,
+                packages.DOWNLOAD_UPDATES,
+                result.NOTE_STATE,
+                restart.EXPECT_RESTART,
+                *_EMPTYING,
+                packages.INSTALL_UPDATES,
+                restart.DECIDE_RESTART,
+            ],
+        ),
+        *_RESTARTING,
+    ],
+    on_start=_start,
+    strict=True,
+)
+
+RESTART = Definition(
+    phases=[
+        Phase(
+            "check",
+            "Take the guests off the node",
+            [prepare.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *_EMPTYING],
+        ),
+        *_RESTARTING,
+    ],
+    on_start=_start,
+    strict=True,
+)
+
+MAINTENANCE = Definition(
+    phases=[
+        Phase(
+            "turn",
+            "Take the guests off the node",
+            [
+                prepare.WAIT_FOR_TURN,
+                guests.START_MAINTENANCE,
+                guests.MOVE_GUESTS,
+                replication.SUSPEND_REPLICATION,
+                prepare.HOLD_CEPH,
+                prepare.CONFIRM_EMPTY,
+            ],
+        )
+    ],
+    on_start=_start,
+)
+
+RETURN = Definition(
+    phases=[
+        Phase(
+            "return",
+            "Return to service",
+            [
+                prepare.WAIT_FOR_TURN,
+                verify.VERIFY_MEMBER,
+                _if_owed(ceph.END_NOOUT),
+                _if_owed(replication.RESUME_REPLICATION),
+                evolve(guests.END_MAINTENANCE_AND_WAIT, when=_was_drained),
+                move.GO_BACK,
+                *restore.STEPS,
+                _if_owed(guests.RETURN_GUESTS),
+                evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
+            ],
+        )
+    ],
+    on_start=_start,
+    strict=True,
+)

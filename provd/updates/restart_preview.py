@@ -1,0 +1,76 @@
+"""Plans in the background what a restart would do to the guests of a node. No operation relies on it."""
+
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
+from contextlib import suppress
+
+import trio
+from attrs import define, field, frozen
+
+from provd.cluster.drain.plan import GuestPlan
+from provd.domain.errors import NotFound
+from provd.domain.hosts import HostId
+from provd.proxmox.read.cache import one_dry_run
+from provd.updates.pending import AT_ONCE
+
+KEEP_SECONDS = 600.0
+"""provd does not notice when the owner changes the settings of a guest."""
+RETRY_SECONDS = 60.0
+PLAN_SECONDS = 120.0
+
+
+@frozen
+class _Preview:
+    plan: GuestPlan | str
+    situation: Hashable
+    expires: float
+
+
+@define(eq=False)
+class RestartPreviews:
+    """It asks the nodes only while someone wants the plans."""
+
+    plan: Callable[[HostId], Awaitable[GuestPlan | str]]
+    notify: Callable[[], None]
+    _known: dict[HostId, _Preview] = field(init=False, factory=dict)
+    _wanted: dict[HostId, Hashable] = field(init=False, factory=dict)
+    _wake: trio.Event = field(init=False, factory=trio.Event)
+
+    def want(self, host_ids: Iterable[HostId], situation: Hashable) -> Mapping[HostId, GuestPlan | str]:
+        """Returns the plans that were made in this situation, and orders the others. A text is a failure."""
+        found, self._wanted = {}, {}
+        for host_id in host_ids:
+            if (known := self._valid(host_id, situation)) is not None:
+                found[host_id] = known.plan
+            else:
+                self._wanted[host_id] = situation
+                self._wake.set()
+        return found
+
+    async def serve(self) -> None:
+        while True:
+            await self._wake.wait()
+            self._wake = trio.Event()
+            limit = trio.CapacityLimiter(AT_ONCE)
+            with one_dry_run():
+                async with trio.open_nursery() as nursery:
+                    for host_id, situation in self._wanted.items():
+                        nursery.start_soon(self._make, host_id, situation, limit)
+
+    async def _make(self, host_id: HostId, situation: Hashable, limit: trio.CapacityLimiter) -> None:
+        async with limit:
+            if self._wanted.get(host_id) != situation or self._valid(host_id, situation):
+                return
+            plan: GuestPlan | str = "provd could not finish its check, and will try again."
+            try:
+                with suppress(NotFound), trio.move_on_after(PLAN_SECONDS):  # It can be removed meanwhile.
+                    plan = await self.plan(host_id)
+            finally:
+                seconds = RETRY_SECONDS if isinstance(plan, str) else KEEP_SECONDS
+                self._known[host_id] = _Preview(plan, situation, trio.current_time() + seconds)
+                self.notify()
+
+    def _valid(self, host_id: HostId, situation: Hashable) -> _Preview | None:
+        known = self._known.get(host_id)
+        return (
+            known if known and known.situation == situation and trio.current_time() < known.expires else None
+        )

@@ -1,0 +1,290 @@
+"""Starts an update of the cluster when a window of the schedule opens. `ClusterRenewer` runs and ends it.
+
+A window is used up in the transaction that starts its run, or that says why none starts. So provd repeats the
+checks if it stops during them, and never starts twice.
+"""
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
+from functools import partial
+
+import trio
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.background_jobs import Duty
+from provd.domain.errors import Conflict, ProvdError, StoreUnavailable
+from provd.domain.health import Contact
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind
+from provd.domain.updates.packages import Updates
+from provd.domain.updates.schedule import (
+    HOW_TO_RESUME,
+    NOT_STARTED,
+    STARTED_BY,
+    Opening,
+    Run,
+    RunResult,
+    Schedule,
+    is_current,
+    last_closed,
+    next_opening,
+    suspension,
+)
+from provd.provisioning.preflight.run import BlockedByChecks
+from provd.store import operations
+from provd.store.background_jobs.registry import Assignment
+from provd.store.database import Db, now
+from provd.store.host_changes import Change, Fleet
+from provd.store.monitoring import node_readings
+from provd.store.updates import rollouts
+from provd.store.updates import schedule as stored
+from provd.system.time_zone import local_zone_name, zone_named
+from provd.updates.pending import PendingUpdates
+from provd.updates.rollout import ClusterRenewer, Scheduled
+from provd.updates.start import ClusterUpdateRequest
+
+LOOK_SECONDS = 60.0
+"""The longest sleep, because the clock can be set meanwhile."""
+
+SCHEDULE = Duty(
+    name="schedule",
+    done="kept the schedule of updates",
+    every=timedelta(seconds=LOOK_SECONDS),
+    overdue_after=timedelta(days=1),
+    covered_by=("clock", "recovery:outdated"),
+    advice="Remove the cause. Then wait for the next window, or run `provd cluster update`.",
+    label="Show the schedule",
+    command="provd cluster schedule show",
+    href="/updates#schedule",
+)
+
+
+@frozen(kw_only=True, eq=False)
+class UpdateScheduler:
+    fleet: Fleet
+    renewer: ClusterRenewer
+    pending: PendingUpdates
+    find_members: Callable[[], Awaitable[object]]
+    clock: Callable[[], datetime] = now
+
+    def __attrs_post_init__(self) -> None:
+        read = self.fleet.store.read_cached
+        self.fleet.duties.add(Assignment(SCHEDULE, subjects=lambda: [""] if read(stored.get) else []))
+
+    def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
+        """The schedule with its next window, which may be open. None: it is off."""
+        if (schedule := stored.get(db)) is None:
+            return None
+        return schedule, next_opening(schedule, self.clock(), stored.used(db), zone_named(schedule.timezone))
+
+    def zone_name(self, db: Db) -> str | None:
+        """That of the schedule, or the default for a new one. None: the machine's zone has no name."""
+        schedule = stored.get(db)
+        return (schedule.timezone if schedule else None) or local_zone_name(self.clock())
+
+    async def save(self, schedule: Schedule, by: str) -> None:
+        """Starts nothing now: a window that is open is skipped. A suspended schedule stays suspended."""
+        schedule = evolve(schedule, timezone=schedule.timezone or self.fleet.store.read(self.zone_name))
+        if problem := _unknown_zone(schedule):
+            raise Conflict(problem)
+
+        def write(change: Change) -> None:
+            if (former := stored.get(change.db)) == schedule:
+                return
+            if former is None:
+                stored.accept_failures(change.db)
+            first = next_opening(schedule, at := self.clock(), (), zone_named(schedule.timezone))
+            stored.put(change.db, schedule, skipped=first.name if first.opens_at <= at else "")
+            _note_change(change, f"{by} scheduled updates for {schedule}: {schedule.options}")
+
+        await self.fleet.change(write)
+
+    async def turn_off(self, by: str) -> None:
+        """A run that has started continues. Does nothing if it is off."""
+
+        def write(change: Change) -> None:
+            if stored.get(change.db) is not None:
+                stored.remove(change.db)
+                _note_change(change, f"{by} turned scheduled updates off")
+
+        await self.fleet.change(write)
+
+    async def resume(self, by: str) -> None:
+        """Raises `Conflict` if the schedule is not suspended."""
+
+        def write(change: Change) -> None:
+            if stored.get(change.db) is None or not (why := suspension(stored.failures(change.db))):
+                raise Conflict("scheduled updates are not suspended")
+            stored.accept_failures(change.db)
+            _note_change(change, f"{by} resumed scheduled updates, after {why}")
+
+        await self.fleet.change(write)
+
+    async def serve(self) -> None:
+        """Until cancelled."""
+        await self._keep_zone()
+        while True:
+            changed, seconds = self.fleet.change_signal.next(), float("inf")
+            if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
+                schedule, opening = upcoming
+                await self._report(schedule)
+                seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
+                if seconds <= 0:
+                    await self._open(schedule, opening)
+                    continue
+            with trio.move_on_after(seconds):
+                await changed.wait()
+
+    async def _report(self, schedule: Schedule) -> None:
+        """A missed window counts until a later one has done its work, or no member needs anything."""
+        at, record, read = self.clock(), self.fleet.duties.record(SCHEDULE), self.fleet.store.read
+        window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
+        error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
+        await self.fleet.duties.report(SCHEDULE, error=error, began=at)
+
+    def _are_current(self, window: Opening) -> bool:
+        """A node that is off is a concern of its own, and each window names it."""
+        readings = self.fleet.store.read_cached(node_readings.everyone)
+        off = {name for name, one in readings.items() if one.contact is Contact.OFFLINE}
+        found = [self.pending.last(host) for host in self.pending.members() if host.hostname not in off]
+        return bool(found) and all(
+            one and one.at >= window.opens_at and is_current(one.updates) for one in found
+        )
+
+    async def _keep_zone(self) -> None:
+        """A schedule from before 0.7.0 has none, and keeps the times that it has on this machine."""
+        schedule = self.fleet.store.read(stored.get)
+        if schedule and schedule.timezone is None and (name := local_zone_name(self.clock())):
+
+            def write(change: Change) -> None:
+                stored.set_zone(change.db, name)
+                _note_change(change, f"the schedule of updates keeps the time zone of this machine, {name}")
+
+            await self.fleet.change(write)
+
+    async def _open(self, schedule: Schedule, opening: Opening) -> None:
+        """A time that is in doubt uses up no window, because the real one may still come."""
+        if doubt := _unknown_zone(schedule) or await self.renewer.clock_doubt():
+            doubted = evolve(opening, name=f"{opening.name} in doubt")
+            if doubted.name not in self.fleet.store.read(stored.used):
+                await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
+            await trio.sleep(LOOK_SECONDS)
+        elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
+            await self._use(schedule, opening)
+
+    async def _use(self, schedule: Schedule, opening: Opening) -> None:
+        try:
+            if await self._start(schedule, opening):
+                return
+            result, message = RunResult.UP_TO_DATE, f"there was nothing to install{self._due_restarts()}"
+        except StoreUnavailable:
+            raise
+        except ProvdError as exc:
+            advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
+            why = " ".join([str(exc), *advice]).rstrip(". ")
+            result, message = RunResult.NOT_STARTED, f"{NOT_STARTED}: {why}"
+        await self._record(schedule, opening, result, message)
+
+    async def _record(self, schedule: Schedule, opening: Opening, result: RunResult, message: str) -> None:
+        def write(change: Change) -> None:
+            if stored.get(change.db) != schedule:
+                return
+            stored.add_run(change.db, opening, Run(at=change.at, result=result, message=message))
+            if result is RunResult.NOT_STARTED:
+                event = Event.CLUSTER_SCHEDULE_NOT_STARTED
+                change.note(NewActivity(event=event, message=message, level=Level.WARNING))
+
+        await self.fleet.change(write)
+
+    def _due_restarts(self) -> str:
+        """Those that the schedule leaves to the operator."""
+        due = [
+            host.hostname
+            for host in self.pending.members()
+            if (last := self.pending.last(host)) and isinstance(last.updates, Updates)
+            if last.updates.restart_due
+        ]
+        return f". A restart is due on {', '.join(due)}" if due else ""
+
+    async def _start(self, schedule: Schedule, opening: Opening) -> bool:
+        """False: no member needs anything. Raises `ProvdError` with the reason why it cannot start."""
+        request = ClusterUpdateRequest(
+            window=schedule.window,
+            restart_guests=schedule.restart_guests,
+            shut_down_guests=schedule.shut_down_guests,
+            restart_hosts=schedule.restart_hosts,
+        )
+        await self.find_members()
+        if not (members := self.pending.members()):
+            raise Conflict("no node of the cluster is registered as a host")
+        cluster = (await self.renewer.survey()).cluster
+        offline = {name.lower() for name in cluster.offline} if cluster is not None else set()
+        # A spare node that stays off must not keep the others from their updates.
+        skipped = [host.hostname for host in members if host.hostname in offline]
+        members = [host for host in members if host.hostname not in offline]
+        left_out = f"these nodes are offline, so they get no updates: {', '.join(skipped)}"
+        await self.pending.ask_all(members)
+        if not (chosen := [host for host in members if await self._has_work(host, request)]):
+            if skipped:
+                raise Conflict(left_out)
+            return False
+
+        def require_free(db: Db) -> None:
+            if why := suspension(stored.failures(db)):
+                raise Conflict(f"{why}. {HOW_TO_RESUME}")
+            rollouts.require_none(db)
+
+        def claim(change: Change) -> None:
+            """The checks have taken a while."""
+            require_free(change.db)
+            if stored.get(change.db) != schedule:
+                raise Conflict("the schedule has changed")
+            if self.clock() >= opening.closes_at:
+                raise Conflict("its window closed during the checks")
+            message = f"updating {', '.join(host.hostname for host in chosen)}"
+            stored.add_run(change.db, opening, Run(at=change.at, result=RunResult.RUNNING, message=message))
+            if skipped:
+                event = Event.CLUSTER_SCHEDULE_UNFINISHED
+                change.note(NewActivity(event=event, message=left_out, level=Level.WARNING))
+
+        self.fleet.store.read(require_free)
+        for host in chosen:
+            self._refuse_failed_kernel(host)
+        request = evolve(request, hosts=tuple(host.id for host in chosen))
+        scheduled = Scheduled(opening.closes_at, claim, skipped)
+        await self.renewer.start(request, STARTED_BY, Kind.UPDATE, scheduled)
+        return True
+
+    def _refuse_failed_kernel(self, host: Host) -> None:
+        """The update would refuse it too, but that failure would suspend the schedule."""
+        last = self.pending.last(host)
+        found = last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
+        if checks := self.pending.check_kernel(host.hostname, found, unattended=True):
+            raise BlockedByChecks(checks[0].message, checks)
+
+    async def _has_work(self, host: Host, request: ClusterUpdateRequest) -> bool:
+        """Also if that is unknown. A member that is busy was not asked."""
+        last = self.pending.last(host)
+        found = last.updates if last is not None else None
+        if not is_current(found) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
+            return True
+        is_due = isinstance(found, Updates) and bool(found.restart_due)
+        return is_due and (await self.renewer.unattended(host, request)).restart_hosts
+
+
+def _why_missed(window: Opening, db: Db) -> str:
+    if window.name not in stored.used(db):
+        return f"no update started in the window of {window.name}"
+    run = stored.run_in(db, window)
+    return "" if run is None or run.result in (RunResult.DONE, RunResult.UP_TO_DATE) else run.message
+
+
+def _unknown_zone(schedule: Schedule) -> str:
+    if schedule.timezone is None or zone_named(schedule.timezone):
+        return ""
+    return f"provd's machine does not know the time zone {schedule.timezone}. Run `apt install tzdata` there"
+
+
+def _note_change(change: Change, message: str) -> None:
+    change.note(NewActivity(event=Event.CLUSTER_SCHEDULE_CHANGED, message=message))

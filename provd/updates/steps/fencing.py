@@ -1,0 +1,98 @@
+"""Disarms HA while a restart costs the quorum. Otherwise its watchdog resets the members that stay."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+
+import trio
+
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.proxmox.read.fencing import Fencing
+from provd.store import unfinished_steps
+from provd.system.polling import Pauses
+
+POLL_SECONDS = 2.0
+SWITCH_SECONDS = 300.0
+"""20 s were measured, but HA first ends its migrations, and may have to choose a master."""
+
+ARM = "ha-manager crm-command arm-ha"
+DISARM = "ha-manager crm-command disarm-ha freeze"
+
+
+async def _until(context: Context, *, disarmed: bool) -> bool:
+    pauses = Pauses(POLL_SECONDS)
+    with trio.move_on_after(SWITCH_SECONDS):
+        while True:
+            with suppress(ClusterFailed):
+                if (await context.services.admin.fencing(context.node) is Fencing.DISARMED) == disarmed:
+                    return True
+            await pauses.wait()
+    return False
+
+
+async def _disarm(context: Context) -> str:
+    """HA that the owner has disarmed stays so."""
+    if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
+        return "HA resets no node"
+    await context.owe(ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest.")
+    await context.services.admin.run(DISARM)
+    await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
+    if not await _until(context, disarmed=True):
+        raise DeadlinePassed(
+            f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not restarted.",
+            advice=["Look at `ha-manager status`."],
+        )
+    await context.report(Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no node")
+    return ""
+
+
+async def _arm(context: Context) -> str:
+    if not context.owes(ARM_HA.name):
+        return "provd has not disarmed it"
+    # Another member may count on it for its own restart.
+    await context.services.membership_lock.acquire(context.operation)
+    try:
+        await context.services.admin.run(ARM)
+        problem = "" if await _until(context, disarmed=False) else "it does not react"
+    except ClusterFailed as exc:
+        problem = str(exc)
+    await context.services.membership_lock.release(context.operation)
+    if problem:
+        raise context.incomplete(Event.HA_DISARMED, f"HA is still disarmed ({problem}): run `{ARM}`")
+    await context.report(Event.HA_ARMED, "HA is armed again")
+    return ""
+
+
+def _may_arm(context: Context) -> bool:
+    """Not while the member may still go down."""
+    progress = context.update_progress
+    return context.owes(ARM_HA.name) and (
+        progress.before_restart is None or context.has_done("wait_for_boot")
+    )
+
+
+async def _undo(context: Context) -> None:
+    if _may_arm(context):
+        with suppress(Incomplete):  # The leftover stays.
+            await _arm(context)
+            await context.resolve(ARM_HA.name)
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if _may_arm(context):
+        yield "provd arms HA again."
+    elif context.owes(ARM_HA.name):
+        yield f"HA may stay disarmed until you repair {context.node}."
+
+
+DISARM_HA = Step(
+    name="disarm_ha",
+    title="Disarm HA for the time without quorum",
+    do=_disarm,
+    undo=Undo(_undo, 30),
+    on_cancel=_on_cancel,
+)
+ARM_HA = Step(name=unfinished_steps.ARM_HA, title="Arm HA again", do=_arm)

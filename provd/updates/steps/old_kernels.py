@@ -1,0 +1,69 @@
+"""Removes the old kernels of a member whose present boot is verified. A failure is only a warning."""
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.errors import OutsideFailed, UpdateFailed
+from provd.domain.operations import Outcome
+from provd.domain.updates.kernels import Kernel
+from provd.domain.updates.packages import Updates
+from provd.host_os.kernels import remove
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.store import steps
+from provd.updates.steps.packages import read_updates
+
+REMOVE_SECONDS = 1800.0
+
+
+def _last_report(context: Context) -> Updates:
+    """Only the stored report knows the previous kernel."""
+    last = context.services.member_checks.pending.last(context.host)
+    return last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
+
+
+def _names(kernels: Sequence[Kernel]) -> str:
+    return ", ".join(one.release for one in kernels)
+
+
+async def _remove(context: Context) -> str:
+    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    if any(row.outcome is Outcome.FAILED for row in rows):
+        return "all stay, because a step has failed"
+    if not _last_report(context).old_kernels:
+        return "there are none"
+    try:
+        with trio.fail_after(REMOVE_SECONDS):
+            return await _remove_and_look(context)
+    except (OutsideFailed, trio.TooSlowError) as exc:
+        why = str(exc).rstrip(".") or "dpkg still runs"
+    with suppress(UpdateFailed):  # The pages show what dpkg has left.
+        await read_updates(context, refresh=False)
+    message = f"provd could not remove the old kernels of {context.node}: {why}. {remove.FINISH_REMOVAL}"
+    await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    return message
+
+
+async def _remove_and_look(context: Context) -> str:
+    name = f"{context.run_name}-kernels"
+    if not await remove.wait(context.ask, name):
+        found = await read_updates(context, refresh=False)
+        await remove.begin(context.ask, name, found.kernel, _last_report(context).old_kernels)
+        await remove.wait(context.ask, name)
+    chosen = _last_report(context).old_kernels
+    left = {one.release for one in (await read_updates(context, refresh=False)).kernels}
+    if stayed := [one for one in chosen if one.release in left]:
+        raise UpdateFailed(f"it still has {_names(stayed)}")
+    if chosen:
+        await context.report(Event.UPDATE_NOTE, f"removed these old kernels: {_names(chosen)}")
+    return _names(chosen) or "there are none"
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    yield f"If dpkg removes old kernels from {context.node}, it runs to its end."
+
+
+REMOVE_KERNELS = Step(name="remove_kernels", title="Remove old kernels", do=_remove, on_cancel=_on_cancel)

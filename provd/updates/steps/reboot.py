@@ -1,0 +1,235 @@
+"""Restarts a member, waits for it, and looks at its kernel. The member keeps its entry in the cluster."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+
+import trio
+
+from provd.cluster.drain import shutdown
+from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
+from provd.domain.activity import Event, Level
+from provd.domain.baremetal.power import PowerAction, PowerFailed, PowerState
+from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
+from provd.domain.text.wording import duration
+from provd.domain.updates.packages import Running
+from provd.operations.context import Context, restart_of
+from provd.operations.step import Step, Undo
+from provd.store import activity
+from provd.store.host_changes import Change
+from provd.store.updates import pending
+from provd.system.polling import Pauses
+from provd.updates import kernel_trial
+from provd.updates.steps import packages, prepare, result, verify
+
+BOOT_SECONDS = 1800.0
+HANG_SECONDS = 900.0
+"""A slow server, the trial of a kernel without a network, and the boot after it all fit into this time."""
+OFFLINE_SECONDS = 60.0
+POLL_SECONDS = 2.0
+SLOW_SECONDS = 600.0
+"""For a command that writes to the boot partitions."""
+
+
+async def has_restarted(context: Context, before: Running) -> bool:
+    """Raises `ClusterFailed`."""
+    return (await restart_of(context).progress()).boot_id != before.boot_id
+
+
+async def _restart(context: Context) -> None:
+    """It holds the membership lock until the member is verified."""
+    node, restart = context.node, restart_of(context)
+    if (before := context.update_progress.before_restart) is not None:  # provd was restarted.
+        try:
+            progress = await restart.progress()
+        except (ClusterFailed, HostKeyMismatch):
+            return
+        if progress.boot_id != before.boot_id or progress.has_begun:
+            return
+    await result.record_so_far(context)
+    running = before or await verify.what_works(context, with_guests=False)
+
+    def begin(change: Change) -> None:
+        pending.set_before_restart(change.db, context.operation.id, running)
+
+    apt_obstacle = partial(packages.apt_obstacle, context)
+    passed = await context.services.gate.wait(
+        context, begin, also=apt_obstacle, seconds=prepare.READY_SECONDS
+    )
+    await _arm(context)
+    guests = frozenset[int]()
+    if context.update_progress.shut_down_guests:
+        guests = await shutdown.owe_start(context, await restart.running_guests())
+    first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
+    await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
+    with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
+        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes)
+
+
+async def _arm(context: Context) -> None:
+    cluster = await context.services.admin.cluster(None, avoid=context.witness)
+    others = cluster.without_node(context.node).nodes
+    peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
+    progress, ask = context.update_progress, partial(context.ask, seconds=SLOW_SECONDS)
+    unpin_for = progress.next_kernel if progress.unpin_kernel else ""
+    found = await kernel_trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
+    if found.is_unprotected:
+        message = f"if kernel {found.new_kernel} fails, it cannot return to {found.old_kernel} by itself"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    elif found.state is kernel_trial.State.ARMED:
+        await context.fleet.change(
+            lambda change: pending.set_trial(
+                change.db, context.operation.id, found.old_kernel, reset_helps=found.reset_helps
+            )
+        )
+        message = f"it tries kernel {found.new_kernel}, and without a network returns to {found.old_kernel}"
+        await context.report(Event.UPDATE_NOTE, message)
+
+
+async def _withdraw(context: Context, before: Running) -> bool:
+    """False: it restarts, or has. Raises `ClusterFailed`."""
+    if not await restart_of(context).withdraw(before.boot_id):
+        return False
+    await kernel_trial.end(partial(context.ask, seconds=SLOW_SECONDS))
+    await context.fleet.change(lambda change: pending.withdraw_restart(change.db, context.operation.id))
+    return True
+
+
+async def _is_offline(context: Context) -> bool:
+    """By the word of another member. Raises `ClusterFailed`."""
+    entry = (await context.services.admin.cluster(None, avoid=context.witness)).node(context.node)
+    return entry is None or not entry.online
+
+
+async def _undo_restart(context: Context) -> None:
+    """Keep the lock until the cluster has seen the member go, so that nobody counts on its vote."""
+    before, pauses = context.update_progress.before_restart, Pauses(POLL_SECONDS)
+    if before is None or context.has_done(WAIT_FOR_BOOT.name):
+        return
+    with trio.move_on_after(OFFLINE_SECONDS):
+        while True:
+            with suppress(ClusterFailed):
+                if context.witness and await _is_offline(context):
+                    return
+            with suppress(ClusterFailed, HostKeyMismatch):
+                if await _withdraw(context, before) or await has_restarted(context, before):
+                    return
+            await pauses.wait()
+
+
+def _restart_if_skipped(context: Context) -> str:
+    return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still restart."
+
+
+def _restart_on_cancel(context: Context) -> Iterator[str]:
+    if context.owes(shutdown.START_AGAIN.name):
+        yield f"{context.node} goes on to shut its guests down, and then starts them again."
+
+
+async def _wait_for_boot(context: Context) -> None:
+    node, before = context.node, context.update_progress.before_restart
+    if before is None:  # provd was restarted after the refusal.
+        raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
+    pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
+    await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
+    seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.owed_starts(context))
+    with trio.move_on_after(seconds) as patience:
+        while True:
+            try:
+                progress = await restart_of(context).progress()
+            except HostKeyMismatch:
+                seen = "another SSH server answers, as one that asks for the passphrase of a disk"
+                silent_since = trio.current_time()
+            except ClusterFailed as exc:
+                seen = str(exc)
+                if trio.current_time() - silent_since >= HANG_SECONDS and await _reset_once(context):
+                    patience.deadline = trio.current_time() + BOOT_SECONDS
+            else:
+                if progress.boot_id != before.boot_id:
+                    return
+                if (progress.refusal or not progress.has_begun) and await _withdraw(context, before):
+                    why = progress.refusal or "it did not get the request"
+                    raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted, because {why}")
+                seen = "it still shuts its guests down" if progress.is_busy else "it has not shut down"
+                silent_since = trio.current_time()
+            await pauses.wait()
+    raise DeadlinePassed(
+        f"{node} did not come back within {duration(seconds)}.",
+        evidence=[f"seen last: {seen}"],
+        advice=list(_console_advice(context)),
+    )
+
+
+async def _reset_once(context: Context) -> bool:
+    """Only if that brings the old kernel. A member that provd merely cannot reach may run guests."""
+    power, host, read = context.services.network_start.power, context.host, context.fleet.store.read
+    was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
+    if was_reset or not context.update_progress.reset_helps:
+        return False
+    try:
+        if not (
+            await _is_offline(context) if context.witness else not context.owes(shutdown.START_AGAIN.name)
+        ):
+            return False
+    except ClusterFailed:
+        return False
+    for driver in power.drivers(host):
+        with suppress(PowerFailed):
+            if await power.state(host, driver) is not PowerState.OFF:
+                await power.send(host, driver, PowerAction.RESET)
+                message = f"{context.node} hangs, and was reset through {driver.name} to start the old kernel"
+                await context.report(Event.HOST_RESET_AFTER_HANG, message, Level.WARNING)
+                return True
+    return False
+
+
+def _console_advice(context: Context) -> Iterator[str]:
+    progress = context.update_progress
+    if not progress.old_kernel:
+        yield "Look at its console."
+    elif progress.reset_helps:
+        yield f"Reset it at its console: unless it has had a network, it starts kernel {progress.old_kernel}."
+    else:
+        yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
+    if context.plans("disarm_ha"):
+        yield "Until it is back, the other nodes have no quorum, and cannot start guests."
+    yield f"Then {context.operation.kind} it again, or repair it."
+
+
+async def _check_kernel(context: Context) -> str:
+    node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
+    if (progress := context.update_progress).before_restart is None:
+        return "it was not restarted"
+    found, now = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
+    if now.kernel == progress.old_kernel:
+        journal = f" Its journal says: {' '.join(found.journal)}" if found.journal else ""
+        pinned = f", which stays pinned until `provd host restart --unpin-kernel {node}`" * now.kernel_pinned
+        message = (
+            f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
+        )
+        failure = context.incomplete(Event.UPDATE_FELL_BACK, f"{message}{journal}")
+        await context.fleet.write_pending()
+        await kernel_trial.end(ask)
+        raise failure
+    await kernel_trial.end(ask)
+    if progress.old_kernel:  # That may have removed the pin of the old kernel only now.
+        now = await packages.read_updates(context, refresh=False)
+    # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
+    if (expected := progress.next_kernel or now.next_kernel) not in ("", now.kernel):
+        message = (
+            f"{node} has restarted, but runs kernel {now.kernel} instead of {expected}: check its boot loader"
+        )
+        raise context.incomplete(Event.UPDATE_NOTE, message)
+    return now.kernel
+
+
+RESTART_MEMBER = Step(
+    name="restart_member",
+    title="Restart it when the cluster can do without it",
+    do=_restart,
+    is_irreversible=True,
+    undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),
+    on_cancel=_restart_on_cancel,
+)
+WAIT_FOR_BOOT = Step(name="wait_for_boot", title="Wait until it has started", do=_wait_for_boot)
+CHECK_KERNEL = Step(name="check_kernel", title="Check its kernel", do=_check_kernel)

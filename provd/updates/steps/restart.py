@@ -1,0 +1,160 @@
+"""Decides whether a member restarts, and which steps that takes. `reboot.py` has the restart itself."""
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from attrs import evolve
+
+from provd.cluster.drain import shutdown
+from provd.cluster.drain import steps as guests
+from provd.cluster.ok_to_stop.quorum import NO_QUORUM
+from provd.cluster.replication import steps as replication
+from provd.domain.activity import Event, Level
+from provd.domain.checks import Check
+from provd.domain.errors import ClusterFailed
+from provd.domain.operations import Guests, Outcome
+from provd.domain.updates.packages import Updates
+from provd.host_os.ceph import steps as ceph
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.store import steps
+from provd.store.cluster import maintenance
+from provd.store.host_changes import Change
+from provd.store.updates import pending, rollouts
+from provd.updates.checks import GuestChoice
+from provd.updates.steps import fencing, packages, prepare, reboot
+from provd.updates.steps.verify import VERIFY_MEMBER
+
+
+async def _checks(context: Context, found: Updates) -> Sequence[Check]:
+    departure = context.departure
+    assert departure is not None, "it is saved when the operation starts"
+    choice = GuestChoice(
+        restart_guests=departure.guests is Guests.RESTART,
+        shut_down_guests=context.update_progress.shut_down_guests,
+    )
+    checks, unpin = context.services.member_checks, context.update_progress.unpin_kernel
+    return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
+
+
+def _emptying(context: Context) -> list[Step]:
+    """With the steps that undo it."""
+    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if context.update_progress.shut_down_guests else []
+    if context.departure is not None and context.departure.drain:
+        found += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
+    return found
+
+
+async def _expect(context: Context) -> str:
+    """Proxmox VE supports a migration only from older packages to newer ones, so guests move first."""
+    found = await packages.read_updates(context, refresh=False)
+    if not (found.packages and found.restart_expected and context.update_progress.may_restart):
+        return "its guests stay for the installation"
+    packages.refuse_if_blocked(await _checks(context, found), f"{context.node} could not restart. ")
+    await context.include(*(step.name for step in _emptying(context)))
+    return found.restart_expected
+
+
+async def _decide(context: Context, *, anyway: bool = False) -> str:
+    node = context.node
+    await context.resolve(reboot.WAIT_FOR_BOOT.name)  # That was about an earlier attempt.
+    found = await packages.read_updates(context, refresh=False)
+    cancelled = context.fleet.store.read(lambda db: rollouts.unverified(db, context.host_id))
+    await _take_over_installation(context, cancelled)
+    is_wanted = found.restart_due or context.update_progress.unpin_kernel
+    if not is_wanted and await _take_over_restart(context, cancelled):
+        return "the cancelled attempt has restarted it"
+    if not found.restart_due and not anyway:
+        return "none is needed"
+    if not context.update_progress.may_restart:
+        message = f"{node} needs a restart, because {found.restart_due}"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+        return message
+    await VERIFY_MEMBER.do(context)  # apt may just have restarted its services, or broken something.
+    checks = await _checks(context, found)
+    if blocked := [one for one in checks if one.blocks]:
+        reasons = " ".join(f"{one.message} {one.advice}".strip() for one in blocked)
+        if anyway:
+            raise ClusterFailed(f"provd does not restart {node}. {reasons}")
+        message = f"the updates are installed, but {node} cannot restart. {reasons}"
+        raise context.incomplete(Event.UPDATE_NOTE, message)
+    if context.update_progress.unpin_kernel:
+        found = found.unpinned
+    await context.fleet.change(
+        lambda change: pending.set_next_kernel(change.db, context.operation.id, found.next_kernel)
+    )
+    await context.include(*(step.name for step in _steps(context, found, {one.name for one in checks})))
+    return found.restart_due
+
+
+async def _take_over_installation(context: Context, cancelled: Sequence[pending.Progress]) -> None:
+    """Compare with the state before the first attempt. The owner may have stopped guests since."""
+    if first := next((one.before_apt for one in reversed(cancelled) if one.before_apt), None):
+        own = context.update_progress.before_apt
+        before = evolve(first, guests=own.guests if own is not None else ())
+        await context.fleet.change(lambda it: pending.set_before_apt(it.db, context.operation.id, before))
+
+
+async def _take_over_restart(context: Context, cancelled: Sequence[pending.Progress]) -> bool:
+    """Verify a restart whose result nobody has seen: a failed kernel would reach the next member."""
+    last = next((one for one in cancelled if one.before_restart), pending.Progress())
+    before, own = last.before_restart, context.operation.id
+    if before is None or not await reboot.has_restarted(context, before):
+        return False
+
+    def write(change: Change) -> None:
+        pending.set_before_restart(change.db, own, before)
+        pending.set_next_kernel(change.db, own, last.next_kernel)
+        pending.set_trial(change.db, own, last.old_kernel, reset_helps=False)
+
+    await context.fleet.change(write)
+    await context.include(reboot.CHECK_KERNEL.name)
+    return True
+
+
+def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
+    needed = [*_emptying(context), reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
+    if shutdown.LEAVE_HA in needed:
+        needed.append(shutdown.START_AGAIN)
+    if START_MAINTENANCE in needed and "replication" in checked:
+        needed += [replication.SUSPEND_REPLICATION, replication.RESUME_REPLICATION]
+    if NO_QUORUM in checked:
+        needed += [fencing.DISARM_HA, fencing.ARM_HA]
+    if found.ceph:
+        needed.append(prepare.HOLD_CEPH)
+        if not context.fleet.store.read(lambda db: maintenance.is_on(db, context.host_id)):
+            needed += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
+    return needed
+
+
+def _is_unverified(context: Context) -> bool:
+    progress = context.update_progress
+    is_changed = progress.before_restart is not None or (
+        progress.before_apt is not None and not context.plans(reboot.RESTART_MEMBER.name)
+    )
+    return is_changed and not context.has_done(VERIFY_MEMBER.name)
+
+
+async def _undo_maintenance(context: Context) -> str | None:
+    """HA must not move services to a member that may be broken."""
+    undo = guests.START_MAINTENANCE.undo
+    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    was_refused = any(
+        row.name == guests.END_MAINTENANCE.name and row.outcome is Outcome.FAILED for row in rows
+    )
+    return None if undo is None or was_refused or _is_unverified(context) else await undo.do(context)
+
+
+def _maintenance_on_cancel(context: Context) -> Iterator[str]:
+    if _is_unverified(context):
+        yield f"{context.node} stays in HA maintenance until you update or repair it."
+    else:
+        yield from guests.START_MAINTENANCE.on_cancel(context)
+
+
+EXPECT_RESTART = Step(name="expect_restart", title="Check whether its guests must migrate first", do=_expect)
+DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a restart", do=_decide)
+CHECK_RESTART = evolve(DECIDE_RESTART, title="Check that it can restart", do=partial(_decide, anyway=True))
+START_MAINTENANCE = evolve(
+    guests.START_MAINTENANCE, undo=Undo(_undo_maintenance, 15), on_cancel=_maintenance_on_cancel
+)

@@ -1,0 +1,126 @@
+"""Compares a member with what worked before its update or its restart."""
+
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.guests.autostart import START_SECONDS
+from provd.cluster.join.join import wait_for_certificate
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, DeadlinePassed
+from provd.domain.hosts import HostId
+from provd.domain.operations import Kind, Outcome
+from provd.domain.text.wording import duration, listed
+from provd.domain.updates.packages import Running
+from provd.host_os.apt.checks import FINISH_PACKAGES
+from provd.host_os.running_services import AUDIT_COMMAND, parse_running, parse_unfinished, running_command
+from provd.operations.context import Context, restart_of
+from provd.operations.step import Step
+from provd.store import operations, steps
+from provd.store.database import Db
+from provd.store.updates import pending
+from provd.system.polling import Pauses
+
+POLL_SECONDS = 3.0
+SETTLE_SECONDS = 300.0
+"""How long the services and storages of a member may need after it answers."""
+
+
+class _StartsGuests(ClusterFailed):
+    """pvescheduler waits for that, and so does a storage that one of them serves."""
+
+
+async def _read(context: Context) -> Running:
+    return parse_running(await context.ask(running_command()))
+
+
+async def _running_guests(context: Context) -> dict[int, str]:
+    """With their nodes."""
+    guests = await context.services.admin.guests(None, avoid=context.witness)
+    return {one.vmid: one.node for one in guests if one.status == "running"}
+
+
+async def what_works(context: Context, *, with_guests: bool) -> Running:
+    """Raises `ClusterFailed`, also for a gap: provd would not notice a loss there."""
+    if (found := await _read(context)).unread:
+        message = f"{context.node} did not list {listed(found.unread)}, so provd could not verify them later"
+        raise ClusterFailed(message, advice=["Try `pvesm status` and `systemctl` on it."])
+    running = await _running_guests(context) if with_guests else {}
+    return evolve(found, guests=tuple(vmid for vmid, node in running.items() if node == context.node))
+
+
+async def _problem(context: Context, before: Running | None, change: str) -> str:
+    """Why the member is not back yet. Raises `ClusterFailed`."""
+    context.forget_logins()  # apt or the reboot may have changed sshd or the firewall.
+    running = await _read(context)
+    if running.stopped:
+        return f"these services do not run: {', '.join(running.stopped)}"
+    cluster = await context.services.admin.cluster(None, avoid=context.witness)
+    if (entry := cluster.node(context.node)) is None or not entry.online:
+        return "the cluster does not list it as online"
+    if not cluster.quorate:
+        return "the cluster has no quorum"
+    if before is None:
+        return ""
+    if running.unread:
+        return f"it does not list {listed(running.unread)}"
+    if before.guests:
+        running = evolve(running, guests=tuple(await _running_guests(context)))
+    lost = before.lost_in(running)
+    if lost and (await restart_of(context).progress()).starts_guests:
+        raise _StartsGuests("it still starts its guests")
+    return f"this worked before {change}: {listed(lost, 20)}" if lost else ""
+
+
+def _has_update_failed(db: Db, host_id: HostId) -> bool:
+    last_update = steps.last_planned(db, host_id, pending.INSTALL_STEP)
+    return last_update is not None and operations.get(db, last_update).outcome is not Outcome.DONE
+
+
+async def _require_finished_packages(context: Context) -> None:
+    """Refuse to give guests to a node on which a failed update has left packages half installed."""
+    is_return = context.operation.kind in (Kind.REPAIR, Kind.RETURN)
+    if not is_return or not context.fleet.store.read(lambda db: _has_update_failed(db, context.host_id)):
+        return
+    if unfinished := parse_unfinished(await context.ask(AUDIT_COMMAND)):
+        message = f"dpkg has not finished {listed(unfinished)} on {context.node}, so its guests stay away."
+        raise ClusterFailed(message, advice=[FINISH_PACKAGES, "Then try again."])
+
+
+async def _verify(context: Context) -> None:
+    node, admin = context.node, context.services.admin
+    progress = context.update_progress
+    before, change = progress.before_restart, "the restart"
+    if before is None:
+        before, change = progress.before_apt, "the update"
+    pauses, problem, reported = Pauses(POLL_SECONDS), "it does not answer", set[str]()
+    latest = trio.current_time() + START_SECONDS
+    with trio.move_on_after(SETTLE_SECONDS) as patience:
+        while problem:
+            try:
+                problem = await _problem(context, before, change)
+            except ClusterFailed as exc:
+                problem = str(exc)
+                if isinstance(exc, _StartsGuests):
+                    patience.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
+            if problem:
+                if problem not in reported:
+                    await context.report(Event.OPERATION_WAITS, f"waiting for {node}, because {problem}")
+                reported.add(problem)
+                await pauses.wait()
+    if problem:
+        raise DeadlinePassed(
+            f"{node} does not work as a node after {duration(SETTLE_SECONDS)}: {problem}.",
+            advice=[f"Look at `journalctl -b` on {node}. The next attempt takes it as it is then."],
+        )
+    await _require_finished_packages(context)
+    entry = (await admin.cluster(None, avoid=context.witness)).node(node)
+    if context.witness and entry is not None and entry.address is not None:
+        compare = partial(admin.compare_certificate, node, entry.address, None)
+        await wait_for_certificate(node, compare, partial(context.report, Event.JOIN_CERTIFICATE))
+    await context.report(Event.UPDATE_VERIFIED, f"{node} is online, and its services run")
+    await context.services.membership_lock.release(context.operation)
+
+
+VERIFY_MEMBER = Step(name="verify_member", title="Verify it as a node", do=_verify)

@@ -1,0 +1,85 @@
+"""The doctor page and its API."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated, TypedDict
+
+import attrs
+from quart import Blueprint, Response
+
+from provd.admin.doctor.doctor import Doctor, Report, TooSoon
+from provd.admin.doctor.router_snippets import Snippet
+from provd.domain.checks import CheckView, checks_view, healthy
+from provd.monitoring.notifications.notifier import Notifier
+from provd.web.http.endpoints import endpoint
+from provd.web.http.errors import problem
+from provd.web.json_views import Time, rfc3339
+from provd.web.monitoring.notifications import targets_view
+from provd.web.rendering import Pages
+
+
+class ReportView(TypedDict):
+    at: Time | None
+    healthy: bool | None
+    checks: Sequence[CheckView]
+
+
+class DoctorView(ReportView):
+    busy: bool
+    """A check is running."""
+
+
+class RouterList(TypedDict):
+    routers: Sequence[Annotated[Mapping[str, str], Snippet]]
+
+
+def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
+    routes = Blueprint("doctor", __name__)
+
+    @routes.get("/api/doctor")
+    @endpoint
+    async def show_doctor() -> DoctorView:
+        """Show the last doctor report."""
+        return {**report_view(doctor.last), "busy": doctor.busy}
+
+    @routes.post("/api/doctor")
+    @endpoint
+    async def run_doctor() -> DoctorView | Response:
+        """Check network, ports, DHCP servers, iPXE and disk space now.
+
+        Status 429 if the last check was just now.
+        """
+        try:
+            report = await doctor.examine()
+        except TooSoon as exc:
+            response = problem(429, detail=str(exc))
+            response.headers["Retry-After"] = str(exc.seconds)
+            return response
+        return {**report_view(report), "busy": doctor.busy}
+
+    @routes.get("/api/doctor/routers")
+    @endpoint
+    async def list_routers() -> RouterList:
+        """List DHCP settings for common routers, for networks without proxy-DHCP."""
+        return {"routers": [attrs.asdict(snippet) for snippet in await doctor.snippets()]}
+
+    @routes.get("/doctor")
+    async def show_page() -> Response:
+        page = pages.open("service/doctor.html")
+        return page.draw(
+            report=report_view(doctor.last),
+            busy=doctor.busy,
+            routers=await doctor.snippets(),
+            targets=targets_view(notifier),
+        )
+
+    return routes
+
+
+def report_view(report: Report | None) -> ReportView:
+    if report is None:
+        return {"at": None, "healthy": None, "checks": []}
+    return {
+        "at": rfc3339(report.at),
+        "healthy": healthy(report.checks),
+        "checks": checks_view(report.checks),
+    }

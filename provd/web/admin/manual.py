@@ -1,0 +1,50 @@
+"""The manual. Requests select an entry of a dictionary, and never become a path."""
+
+import trio
+from quart import Blueprint, Response, request
+
+from provd.admin.manual.pages import MERGED, START, attachments, chapters, pages
+from provd.domain.errors import NotFound
+from provd.web.rendering import Pages
+
+LONGEST_QUERY = 200
+
+
+def blueprint(dashboard: Pages) -> Blueprint:
+    routes = Blueprint("manual", __name__)
+    routes.register_error_handler(NotFound, dashboard.missing)
+
+    @routes.get("/manual")
+    @routes.get("/manual/<name>")
+    async def show_page(name: str = START) -> Response:
+        if name in MERGED:
+            return Response(b"", status=302, headers={"Location": f"/manual/{MERGED[name]}"})
+        page = dashboard.open("service/manual.html")
+        query = request.args.get("q", "").strip()[:LONGEST_QUERY]
+        return page.draw(**await trio.to_thread.run_sync(read, name, query))
+
+    @routes.get("/manual/files/<path:path>")
+    async def show_file(path: str) -> Response:
+        file = (await trio.to_thread.run_sync(attachments)).get(path)
+        if file is None:
+            raise NotFound(f"the manual has no file {path}")
+        content_type = "image/png" if file.suffix == ".png" else "text/plain; charset=utf-8"
+        return Response(await trio.Path(file).read_bytes(), content_type=content_type)
+
+    return routes
+
+
+def read(name: str, query: str) -> dict[str, object]:
+    from provd.admin.manual.html import address_of, render  # loads the parser only if it is needed
+    from provd.admin.manual.search import search
+
+    if (page := pages().get(name)) is None:
+        raise NotFound(f"the manual has no page {name}")
+    return {
+        "title": "Manual" if name == START else page.title,
+        "text": render(page),
+        "chapters": chapters(),
+        "addresses": {one.name: address_of(one) for one in pages().values()},
+        "query": query,
+        "matches": search(query) if query else [],
+    }

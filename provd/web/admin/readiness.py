@@ -1,0 +1,380 @@
+"""Health: whether provd itself works. Readiness: what else it needs to rebuild hosts.
+
+These checks are cheap, so pages can repeat them every few seconds. The doctor contacts other machines.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from datetime import timedelta
+from typing import TypedDict
+
+from attrs import evolve
+from quart import Blueprint
+
+from provd.admin.doctor.clock import SET_CLOCK
+from provd.admin.doctor.ports import lan_address
+from provd.admin.doctor.storage import check_disk
+from provd.admin.settings import review
+from provd.baremetal.images.files import IMPORT_AGAIN
+from provd.baremetal.images.signed_loaders import SHIM
+from provd.baremetal.pxe.shim_authorities import describe_authorities
+from provd.config.provisioning import Unknown
+from provd.domain.background_jobs import Verdict
+from provd.domain.checks import (
+    Check,
+    CheckView,
+    Result,
+    blocked,
+    check_view,
+    most_urgent_first,
+    not_used,
+    ok,
+    unknown,
+    warning,
+)
+from provd.domain.hosts import CLOCK_TOLERANCE
+from provd.domain.provisioning.products import Product
+from provd.domain.text.wording import capitalized, duration
+from provd.monitoring.health.overdue import vital_check
+from provd.store import activity, hosts, images, inventory_outbox
+from provd.store.database import now
+from provd.system.installation import log_command
+from provd.web.admin.running import what_runs
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+
+PAGES: Mapping[str, str] = {
+    "Network": "/doctor",
+    "Public URL": "/doctor",
+    "iPXE": "/doctor",
+    "Secure Boot": "/images",
+    "Image": "/images",
+    "Cluster": "/cluster",
+    "Recovery": "/recovery#provd",
+    "Notifications": "/doctor",
+    "Settings": "/settings",
+    "Root password": "/settings#root-password",
+    "Server types": "/settings#server-types",
+}
+"""Where to find out more."""
+
+FAILURES_SHOWN = timedelta(hours=1)
+
+
+class ReadinessCheckView(CheckView):
+    href: str
+    """The page with more about it."""
+    used: bool
+    """false: it is about a feature that is off."""
+
+
+class ReadinessView(TypedDict):
+    ready: bool
+    message: str
+    checks: Sequence[ReadinessCheckView]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("readiness", __name__)
+
+    @routes.get("/api/readiness")
+    @endpoint
+    async def show_readiness() -> ReadinessView:
+        """Show what provd still needs before it can rebuild hosts."""
+        return readiness_view(parts)
+
+    return routes
+
+
+def readiness_view(parts: Parts) -> ReadinessView:
+    checks = [found for check in CHECKS if (found := check(parts)) is not None]
+    missing = most_urgent_first(check for check in checks if check.result is not Result.OK)
+    return {
+        "ready": not missing,
+        "message": f"Not ready: {', '.join(check.name for check in missing)}"
+        if missing
+        else "All systems ready",
+        "checks": [readiness_check_view(check) for check in checks],
+    }
+
+
+def readiness_check_view(check: Check) -> ReadinessCheckView:
+    return {**check_view(check), "href": check.href or PAGES.get(check.name, ""), "used": check.is_used}
+
+
+def network(parts: Parts) -> Check:
+    if parts.config.network_confirmed:
+        return interface(parts)
+    if parts.settings.wanted.network_confirmed:
+        return warning("Network", f"It is confirmed, and waits for {what_runs(parts) or 'its start'}.")
+    return review.unconfirmed_network()
+
+
+def interface(parts: Parts) -> Check:
+    if not parts.config.pxe.enabled:
+        return not_used("Network", "pxe.enabled is false.")
+    name, subnet = parts.config.pxe.lan
+    address = lan_address(name, subnet)
+    if isinstance(address, Check):
+        return evolve(address, name="Network")
+    if parts.boot.trouble:
+        return blocked("Network", f"Network boot is off: {parts.boot.trouble}.", advice="provd keeps trying.")
+    return ok("Network", f"provd answers {subnet} from {address.ip} on {name}.")
+
+
+def ports(parts: Parts) -> Check:
+    """The daemon runs only while all of them are open."""
+    server = parts.config.server
+    served = [f"HTTP on {server.listen}", f"images on {server.image_listen}"]
+    if parts.config.https.listen:
+        served.append(f"HTTPS on {parts.config.https.listen}")
+    if parts.config.pxe.enabled:
+        served += ["DHCP on 67 and 4011", "TFTP on 69"]
+    return ok("Ports", f"Open: {', '.join(served)}.")
+
+
+def loaders(parts: Parts) -> Check:
+    known = parts.boot.loaders
+    if not parts.config.pxe.enabled:
+        return not_used("iPXE", "pxe.enabled is false.")
+    if missing := known.missing():
+        sentence = f"{'. '.join([*known.complaints, *missing])}."
+        return blocked("iPXE", sentence, advice="Correct this and restart provd.")
+    if known.complaints:
+        return warning("iPXE", f"{'. '.join(known.complaints)}.", advice="Other builds are used instead.")
+    return ok("iPXE", f"Available for {', '.join(sorted(known.usual))}.")
+
+
+def secure_boot(parts: Parts) -> Check:
+    """Never a warning: many machines have it disabled."""
+    if not parts.config.pxe.enabled:
+        return not_used("Secure Boot", "pxe.enabled is false.")
+    if parts.boot.has_shim:
+        slow = parts.installer_access.live_system.problem
+        signers = parts.boot.loaders.by_name[SHIM].authorities
+        verdict = "Can stay enabled" if signers else "Must be disabled on hosts without your own keys"
+        sentence = (
+            f"{verdict}: shim and GRUB are from {parts.boot.shim_source}. {describe_authorities(signers)}"
+        )
+        return ok("Secure Boot", f"{sentence} GRUB loads the installer slowly: {slow}." if slow else sentence)
+    return ok(
+        "Secure Boot",
+        "Must be disabled on hosts: neither the default image nor a cluster node has shim and a network "
+        "GRUB. Add both to pxe.loader_dir.",
+    )
+
+
+def image(parts: Parts) -> Check:
+    if elsewhere := parts.config.proxmox.installer_url:
+        return ok("Image", f"Hosts download the installer from {elsewhere}.")
+    products = {one.product for one in parts.server_types.current.values()} or {Product.PVE}
+    defaults = {one.product: one for one in parts.store.read(images.everything) if one.is_default}
+    if missing := ", ".join(sorted(one.label for one in products - defaults.keys())):
+        return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
+    files = parts.image_jobs.library.files
+    if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
+        return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
+    return ok("Image", f"Rebuilds install {', '.join(sorted(one.name for one in defaults.values()))}.")
+
+
+def sealing_key(parts: Parts) -> Check:
+    return parts.store.read_cached(parts.sealed_values.check)
+
+
+def damaged_snapshots(parts: Parts) -> Check | None:
+    return parts.store.read_cached(parts.sealed_values.check_damage)
+
+
+def server_types(parts: Parts) -> Check:
+    path = parts.config.paths.server_types
+    if parts.server_types.problem:
+        return blocked("Server types", f"{path} has an error.", advice="See the top of this page.")
+    if not parts.server_types.current:
+        return blocked(
+            "Server types", "None defined yet.", advice=f"Add one on the page Settings, or to {path}."
+        )
+    return ok("Server types", f"{', '.join(sorted(parts.server_types.current))}.")
+
+
+def cluster(parts: Parts) -> Check:
+    node = parts.cluster_access.section.existing_node
+    if node is None:
+        return not_used("Cluster", "proxmox.existing_node is not set.")
+    last = parts.cluster_monitor.last
+    if last is not None and last.worst is not None:
+        return evolve(last.worst, name="Cluster")
+    if parts.cluster_access.credentials.token is None and parts.passwords.configured is None:
+        return ok("Cluster", f"provd checks {node} before each rebuild. Connect the cluster to monitor it.")
+    seen = last.survey.cluster if last is not None and last.survey is not None else None
+    if seen is None:
+        return unknown("Cluster", f"{node} has not been checked yet.", advice="Check it on the page Cluster.")
+    quorum = "quorate" if seen.quorate else "no quorum"
+    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, {quorum}.")
+
+
+def inventory(parts: Parts) -> Check:
+    url = parts.config.infrastructure.base_url
+    if not url:
+        return not_used("Inventory", "infrastructure.base_url is not set.")
+    troubles = [one for one in parts.store.read(inventory_outbox.everything) if one.last_error]
+    if troubles:
+        return blocked("Inventory", f"{url}: {troubles[0].last_error}", advice="provd retries.")
+    return ok("Inventory", f"provd registers ready hosts at {url}.")
+
+
+def notifications(parts: Parts) -> Check:
+    if not parts.notifier.targets:
+        return not_used("Notifications", "notify is not set.")
+    failing = [one for one in parts.notifier.progress().values() if one.error]
+    if failing:
+        sentence = f"{failing[0].target} cannot be notified: {failing[0].error}."
+        return warning("Notifications", sentence, advice="provd retries. Send a test on the page Doctor.")
+    return ok("Notifications", f"provd notifies {', '.join(parts.notifier.targets)}.")
+
+
+def credentials(parts: Parts) -> Check:
+    if not parts.cluster_access.exists:
+        return not_used("Credentials", "there is no cluster.")
+    known = [
+        name
+        for name, there in (
+            ("the root password", parts.passwords.configured is not None),
+            ("an API token", parts.cluster_access.credentials.token is not None),
+            ("an SSH key", parts.cluster_access.credentials.key is not None),
+        )
+        if there
+    ]
+    if not known:
+        return ok(
+            "Credentials",
+            "None for the cluster: provd asks for its root password at each rebuild. Updates and "
+            "replacements need `provd cluster connect`.",
+        )
+    return ok("Credentials", f"For the cluster: {', '.join(known)}.")
+
+
+def root_password(parts: Parts) -> Check:
+    return review.root_password(parts.config.credentials.root_password_hash is not None)
+
+
+def example_values(parts: Parts) -> Check:
+    return review.example_values(parts.config, parts.server_types)
+
+
+def machines(parts: Parts) -> Check:
+    if known := parts.store.read(hosts.hostnames):
+        return ok("Machines", f"{len(known)} registered.")
+    if heard := [seen for seen in parts.store.read(hosts.sightings) if not seen.ignored]:
+        return warning("Machines", f"{len(heard)} discovered, none registered.", advice="Register one.")
+    if parts.config.pxe.unknown is Unknown.IGNORE:
+        sentence = "None registered, and none discovered because of pxe.unknown: ignore."
+        return warning("Machines", sentence, advice="Register one by its MAC address.")
+    return warning(
+        "Machines",
+        "None discovered yet.",
+        advice="Boot one from the network, or register it by its MAC address.",
+    )
+
+
+def database(parts: Parts) -> Check:
+    if trouble := parts.store.trouble:
+        return blocked("Database", f"Changes cannot be saved: {trouble}.", advice="provd keeps trying.")
+    if parts.store.was_replaced:
+        sentence = f"{parts.store.path} was replaced while provd was running."
+        return blocked("Database", sentence, advice="Restart provd. Changes since then are lost.")
+    if parts.store.was_deleted:
+        sentence = f"{parts.store.path} was deleted while provd was running. provd wrote it again."
+        return warning("Database", sentence, advice="Find out what deleted it, then restart provd.")
+    return ok("Database", f"Changes are saved in {parts.store.path}.")
+
+
+def disk(parts: Parts) -> Check:
+    [found] = check_disk([parts.config.paths.state_dir], ())
+    return evolve(found, name="Disk") if found.result is Result.BLOCKED else ok("Disk", found.message)
+
+
+def clock(parts: Parts) -> Check:
+    """Many small machines have no clock that runs without power."""
+    newest = parts.store.read(lambda db: activity.latest(db, 1))
+    compared_at = parts.background_checks.clock_compared_at
+    # The cluster knows better than the history, which a clock that was ahead may have written.
+    is_compared = compared_at is not None and compared_at <= now()
+    if not is_compared and newest and (behind := newest[0].at - now()) > CLOCK_TOLERANCE:
+        return blocked(
+            "Clock",
+            f"The clock is wrong: the history has entries from {duration(behind.total_seconds())} later.",
+            advice=SET_CLOCK,
+        )
+    return evolve(parts.background_checks.clock, name="Clock")
+
+
+def public_url(parts: Parts) -> Check:
+    return evolve(parts.background_checks.public_url, name="Public URL")
+
+
+def background_tasks(parts: Parts) -> Check | None:
+    failures = [
+        f"{capitalized(what)} failed {duration(max(0, (now() - at).total_seconds()))} ago: {reason}."
+        for what, (at, reason) in parts.fleet.failed_tasks.items()
+        if now() - at < FAILURES_SHOWN
+    ]
+    if not failures:
+        return None
+    advice = f"provd keeps running and tries again. Read the traceback: `{log_command()}`."
+    return warning("Background tasks", " ".join(failures), advice=advice)
+
+
+def vital_duties(parts: Parts) -> Check | None:
+    """It does not use the concerns, because their failure can be the cause."""
+    duties = parts.fleet.duties
+    for duty in (one.duty for one in duties.assignments.values() if one.duty.is_vital):
+        for one in duties.standings_of(duty):
+            if one.verdict is Verdict.OVERDUE:
+                return vital_check(one)
+    return None
+
+
+def stored_settings(parts: Parts) -> Check | None:
+    if not (invalid := parts.settings.invalid):
+        return None
+    return warning(
+        "Settings",
+        " ".join(f"provd ignores the stored {key}: {reason}." for key, reason in invalid.items()),
+        advice=f"Save a valid value, or run `provd settings unset {' '.join(invalid)}`.",
+    )
+
+
+def authority(parts: Parts) -> Check | None:
+    """A provd that is locked out or outdated starts no operation."""
+    return parts.recovery.check() if parts.fleet.authority.refusal else None
+
+
+HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
+    database,
+    disk,
+    clock,
+    interface,
+    public_url,
+    background_tasks,
+    vital_duties,
+)
+"""These are OK in a new installation."""
+
+CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
+    *(network if check is interface else check for check in HEALTH),
+    authority,
+    ports,
+    loaders,
+    secure_boot,
+    image,
+    server_types,
+    cluster,
+    inventory,
+    notifications,
+    credentials,
+    root_password,
+    example_values,
+    stored_settings,
+    sealing_key,
+    damaged_snapshots,
+    machines,
+)

@@ -1,0 +1,46 @@
+"""Whether the daemon can build its parts again for changed settings, without interrupting anything."""
+
+from collections.abc import Mapping
+
+from provd.admin.settings.layers import open_server_types
+from provd.baremetal.images.jobs import JobState
+from provd.config.provisioning import Config, read_credential
+from provd.config.server_types import ServerTypes
+from provd.domain.errors import ConfigError
+from provd.monitoring.notifications.notifier import read_targets
+from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
+from provd.store import operations
+from provd.store.updates import rollouts
+from provd.web.daemon_parts import Parts
+from provd.web.http.tls import https_context
+
+
+def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
+    """What the settings wait for, such as `the end of rebuild 7 of pve3`. Empty: nothing."""
+    if with_paused and (renewal := parts.store.read(rollouts.latest)) is not None and renewal.active:
+        return f"the end of the {renewal.kind} of the cluster's nodes"
+    for operation in parts.store.read(operations.active):
+        if with_paused or not operation.paused:
+            return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
+    if any(job.state is JobState.RUNNING for job in parts.image_jobs.everything()):
+        return "the end of the job on the page Images"
+    if parts.cluster_connector.is_busy:
+        return "the change of the cluster access"
+    if parts.downloads.current():
+        return "the end of a machine's download"
+    try:
+        read_files(parts.settings.wanted, parts.settings.layers.environ)
+    except ConfigError as exc:  # It would stop the daemon.
+        return f"a correction of {exc}"
+    return ""
+
+
+def read_files(config: Config, environ: Mapping[str, str]) -> ServerTypes:
+    """Read all files that the configuration names, as a start does. Raises `ConfigError`."""
+    credentials = credentials_dir(environ)
+    read_cluster_credentials(config.credentials, credentials)
+    read_credential(config.credentials.infrastructure_token_file, "infrastructure-token", credentials)
+    read_targets(config, credentials)
+    if config.https.certificate_file is not None:
+        https_context(config)
+    return open_server_types(config)

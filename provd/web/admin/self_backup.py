@@ -1,0 +1,266 @@
+"""The API for copies of provd, the recovery key, and the takeover from a copy."""
+
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from functools import partial
+from ipaddress import ip_address
+from pathlib import Path
+from typing import Annotated, TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response, g, request
+
+from provd.admin.self_backup.history import newer_places
+from provd.admin.self_backup.key import FILE_NAME, KeyText, key_file, new_recovery_key, parse_recovery_key
+from provd.admin.self_backup.nodes import DIRECTORY
+from provd.admin.self_backup.restore import Restored, RestoreRequest
+from provd.admin.self_backup.survival import NEEDED_OFFLINE
+from provd.domain.checks import CheckView, check_view
+from provd.domain.errors import ClusterFailed, Refused
+from provd.store.admin.self_backup import Kind
+from provd.store.database import timestamp
+from provd.system.own_machine import is_own
+from provd.web.admin.database_dump import Copy
+from provd.web.admin.running import what_runs
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, Header, Media, endpoint
+from provd.web.http.request_security import BYTES
+
+
+@frozen(kw_only=True)
+class RecoveryKeyRequest:
+    recovery_key: KeyText
+    """The key that you have saved, or its whole file."""
+
+
+@frozen(kw_only=True)
+class CopyDirectoryRequest:
+    directory: str = ""
+    """On provd's machine. Empty: none."""
+
+
+class CopyPlaceView(TypedDict):
+    name: str
+    kind: Kind
+    taken_at: Annotated[str, datetime] | None
+    """Of its newest verified copy."""
+    is_elsewhere: bool
+    """Whether that copy is known to be on another machine than provd."""
+    problem: str
+    """Why the last attempt has failed."""
+
+
+class RecoveryView(TypedDict):
+    on: bool
+    declined: bool
+    check: CheckView | None
+    """None: provd would survive its machine, or copies are declined."""
+    directory: str
+    places: Sequence[CopyPlaceView]
+    outdated: bool
+    """Whether provd has found copies that its state has not written. Recover them, or keep this state."""
+    newer_copies: Sequence[str]
+    """The places that have them."""
+    other_copies: Sequence[str]
+    """The nodes that had copies of another provd at the last search."""
+    other_access: Sequence[str]
+    """The users, tokens and SSH keys of another provd."""
+    recovered_at: Annotated[str, datetime] | None
+    notes: Sequence[str]
+    """Of the last recovery."""
+    handover_owed: bool
+    """Whether the former provd is not locked out yet."""
+    needed_offline: Sequence[str]
+    """What to keep ready for a recovery without the internet. provd cannot check it."""
+
+
+class RecoveryKeyView(TypedDict):
+    recovery_key: str
+    file_name: str
+    file: str
+    """The key with instructions."""
+
+
+class NotRemovedView(TypedDict):
+    left: Sequence[str]
+    """What may remain on the nodes."""
+
+
+class CopyUploadView(TypedDict):
+    offset: int
+
+
+class RestoredView(TypedDict):
+    recovered_at: Annotated[str, datetime]
+    """The takeover is done when `GET /api/recovery` has this value."""
+    taken_at: Annotated[str, datetime]
+    source: str
+    notes: Sequence[str]
+
+
+class Download(Copy):
+    """It counts when its last byte is sent."""
+
+    def __init__(self, path: Path, sent: Callable[[], Awaitable[None]]) -> None:
+        super().__init__(path)
+        self._sent = sent
+
+    async def __anext__(self) -> bytes:
+        with suppress(StopAsyncIteration):
+            return await super().__anext__()
+        await self._sent()
+        raise StopAsyncIteration
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("recovery", __name__)
+    recovery, copies = parts.recovery, parts.recovery.copies
+
+    @routes.get("/api/recovery")
+    @endpoint
+    async def show_recovery() -> RecoveryView:
+        """Show whether provd would survive its machine, and where its copies are."""
+        return recovery_view(parts)
+
+    @routes.post("/api/recovery/key")
+    @endpoint
+    async def create_recovery_key() -> RecoveryKeyView:
+        """Create a recovery key. provd does not keep it. Save it, and then turn copies on with it."""
+        key = new_recovery_key()
+        return {"recovery_key": key.reveal(), "file_name": FILE_NAME, "file": key_file(key)}
+
+    @routes.put("/api/recovery")
+    @endpoint
+    async def turn_on_copies(body: RecoveryKeyRequest) -> RecoveryView:
+        """Turn copies on with this recovery key, and make one. It replaces those with a former key."""
+        await copies.turn_on(parse_recovery_key(body.recovery_key), g.actor)
+        return recovery_view(parts)
+
+    @routes.delete("/api/recovery")
+    @endpoint
+    async def decline_copies() -> NotRemovedView:
+        """Turn copies and their warning off, and remove them from the nodes."""
+        return left_view(await copies.decline(g.actor))
+
+    @routes.put("/api/recovery/directory")
+    @endpoint
+    async def set_copy_directory(body: CopyDirectoryRequest) -> RecoveryView:
+        """Also write copies to this directory, such as the mount of a NAS."""
+        await copies.set_directory(body.directory.strip(), g.actor)
+        return recovery_view(parts)
+
+    @routes.post("/api/recovery/copies")
+    @endpoint
+    async def make_copy() -> RecoveryView:
+        """Make a copy now."""
+        await copies.make()
+        return recovery_view(parts)
+
+    @routes.post("/api/recovery/keep")
+    @endpoint
+    async def keep_outdated_state() -> RecoveryView:
+        """Go on with this state, although there are newer copies. Its own copies then replace them."""
+        await copies.keep_state(g.actor)
+        return recovery_view(parts)
+
+    @routes.get("/api/recovery/file")
+    @endpoint
+    async def download_copy() -> Annotated[Response, Media(BYTES)]:
+        """Download a new copy."""
+        path = await copies.export()
+        sent = partial(copies.exported, g.actor, is_elsewhere=is_other_machine(request.remote_addr))
+        response = Response(Download(path, sent), content_type=BYTES)
+        response.headers["Content-Disposition"] = f'attachment; filename="{path.name}"'
+        response.timeout = None
+        return response
+
+    @routes.patch("/api/recovery/upload")
+    @endpoint
+    async def upload_copy(
+        body: bytes, *, offset: Annotated[int, Header("Upload-Offset"), "0 begins a new file."]
+    ) -> CopyUploadView:
+        """Send a piece of a copy, of up to 1 MiB."""
+        return {"offset": await recovery.restorer.receive(offset, body)}
+
+    @routes.post("/api/recovery/restore")
+    @endpoint
+    async def restore_from_copy(body: RestoreRequest) -> Accepted[RestoredView]:
+        """Take over from the newest good copy on the nodes, or from the uploaded file."""
+        done: Restored | Refused
+        # An outdated state must not have to resume or cancel its operations first.
+        busy = partial(what_runs, parts, with_paused=not copies.state.is_outdated)
+        try:
+            done = await recovery.restorer.restore(body, g.actor, busy)
+        except Refused as exc:
+            done = exc
+        if isinstance(done, Refused):
+            with suppress(ClusterFailed):  # A new connection remains, and the former provd with it.
+                await recovery.search.look()
+            raise done
+        return Accepted(
+            {
+                "recovered_at": timestamp(done.at),
+                "taken_at": timestamp(done.taken_at),
+                "source": done.source,
+                "notes": done.notes,
+            }
+        )
+
+    @routes.post("/api/recovery/others")
+    @endpoint
+    async def search_other_provds() -> RecoveryView:
+        """Look for copies, users and SSH keys of another provd in the cluster."""
+        await recovery.search.look()
+        return recovery_view(parts)
+
+    @routes.delete("/api/recovery/others")
+    @endpoint
+    async def remove_other_provds(
+        *, with_copies: Annotated[bool, "Also delete their copies on the nodes."] = False
+    ) -> NotRemovedView:
+        """Remove the users, tokens and SSH keys of other provds from the cluster."""
+        return left_view(await recovery.search.remove(g.actor, with_copies=with_copies))
+
+    return routes
+
+
+def recovery_view(parts: Parts) -> RecoveryView:
+    copies, check = parts.recovery.copies, parts.recovery.check()
+    state = copies.state
+    return {
+        "on": copies.key is not None,
+        "declined": state.declined,
+        "check": check_view(check) if check is not None else None,
+        "directory": state.directory,
+        "places": [
+            {
+                "name": one.name,
+                "kind": one.kind,
+                "taken_at": timestamp(one.taken_at) if one.taken_at else None,
+                "is_elsewhere": one.is_elsewhere,
+                "problem": one.problem,
+            }
+            for one in copies.places
+        ],
+        "outdated": state.is_outdated,
+        "newer_copies": newer_places(state),
+        "other_copies": state.other_copies,
+        "other_access": state.other_access,
+        "recovered_at": timestamp(state.recovered_at) if state.recovered_at else None,
+        "notes": state.notes,
+        "handover_owed": parts.recovery.handover.is_owed,
+        "needed_offline": NEEDED_OFFLINE,
+    }
+
+
+def left_view(problems: Mapping[str, str]) -> NotRemovedView:
+    return {"left": [f"Copies may remain in {DIRECTORY} on {node}: {why}" for node, why in problems.items()]}
+
+
+def is_other_machine(address: str | None) -> bool:
+    try:
+        client = ip_address(address or "")
+    except ValueError:  # The Unix socket has no address.
+        return False
+    return not client.is_loopback and not is_own(client)

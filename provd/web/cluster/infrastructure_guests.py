@@ -1,0 +1,113 @@
+"""The API of the guests that are servers. Its page is the cluster's."""
+
+from collections.abc import Mapping, Sequence
+from typing import TypedDict
+
+from quart import Blueprint, g
+
+from provd.domain.guests.infrastructure_guests import Proof, Role
+from provd.monitoring.infrastructure_guests import corrections
+from provd.monitoring.infrastructure_guests.corrections import CorrectionRequest
+from provd.store.guests import known_guests
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import Time, rfc3339
+
+_REASONS = {
+    Proof.OWNER: "added by you",
+    Proof.MAC: "its MAC address",
+    Proof.ADDRESS: "its IP address",
+    Proof.NAME: "a guess from its name",
+}
+
+
+class ServerGuestView(TypedDict):
+    vmid: int
+    name: str
+    role: Role
+    address: str
+    storage: str
+    path: str
+    """The mount point of a share that the nodes mount without Proxmox VE."""
+    proof: Proof
+    reason: str
+    """`proof` for people."""
+
+
+class CorrectionView(TypedDict):
+    vmid: int
+    role: Role
+    denied: bool
+    storage: str
+    address: str
+
+
+class ServerGuestList(TypedDict):
+    servers: Sequence[ServerGuestView]
+    """With the corrections applied."""
+    corrections: Sequence[CorrectionView]
+    read_at: Time | None
+    """null: provd has not looked yet."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("servers", __name__, url_prefix="/api/cluster/servers")
+
+    @routes.get("")
+    @endpoint
+    async def list_server_guests() -> ServerGuestList:
+        """List the guests that are a gateway, name server, storage, backup server or QDevice."""
+        return servers_view(parts)
+
+    @routes.post("/<id:vmid>")
+    @endpoint
+    async def correct_server_guest(vmid: int, body: CorrectionRequest) -> ServerGuestList:
+        """Say that a guest has a role, or does not have it."""
+        last = parts.cluster_monitor.last
+        await corrections.correct(parts.fleet, last.survey if last is not None else None, vmid, body, g.actor)
+        return servers_view(parts)
+
+    @routes.delete("/<id:vmid>")
+    @endpoint
+    async def reset_server_guest(vmid: int) -> ServerGuestList:
+        """Remove the corrections of a guest."""
+        await corrections.reset(parts.fleet, vmid, g.actor)
+        return servers_view(parts)
+
+    return routes
+
+
+def servers_context(parts: Parts) -> Mapping[str, object]:
+    """For the template `cluster/servers.html`."""
+    guests = parts.store.read_cached(known_guests.everyone)
+    return {"servers": servers_view(parts), "server_choices": guests, "server_roles": list(Role)}
+
+
+def servers_view(parts: Parts) -> ServerGuestList:
+    record = parts.cluster_connection.servers
+    return {
+        "servers": [
+            {
+                "vmid": one.vmid,
+                "name": one.name,
+                "role": one.role,
+                "address": one.address,
+                "storage": one.storage,
+                "path": one.path,
+                "proof": one.proof,
+                "reason": _REASONS[one.proof],
+            }
+            for one in record.all
+        ],
+        "corrections": [
+            {
+                "vmid": one.vmid,
+                "role": one.role,
+                "denied": one.is_denied,
+                "storage": one.storage,
+                "address": one.address,
+            }
+            for one in record.corrections
+        ],
+        "read_at": rfc3339(record.read_at) if record.read_at is not None else None,
+    }

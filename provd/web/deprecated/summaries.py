@@ -1,0 +1,70 @@
+"""The deprecated summaries of a host and an operation: what their pages show, as JSON."""
+
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.hosts import Host
+from provd.domain.operations import Operation
+from provd.store import activity, inventory_outbox
+from provd.store.baremetal import hardware
+from provd.web.daemon_parts import Parts
+from provd.web.deprecated import fields
+from provd.web.hosts.host import facts_of, note_of, plan_of
+from provd.web.hosts.host_cards import installation, inventory, machine_view
+from provd.web.hosts.host_status import blocked, outlook
+from provd.web.hosts.host_views import delay_of, delay_view, one_host
+from provd.web.json_views import View, activity_view, operation_view, rfc3339
+from provd.web.operations.operation_status import progress
+
+NO_LAN = "provd has no address on the hosts' LAN: Wake-on-LAN needs pxe.enabled: true"
+
+
+def host_standing(parts: Parts, host: Host) -> View:
+    read = parts.store.read
+    plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
+    facts = facts_of(parts, host, plan)
+    summary = outlook(facts)
+    disks = () if isinstance(plan, str) else plan.disks
+    shown = DiskSelection.shown(disks, reported.hardware.disks if reported else None)
+    return {
+        "host": one_host(parts, host),
+        "outlook": {
+            "said": "" if summary.operation else summary.text,
+            "operation": operation_view(summary.operation) if summary.operation else None,
+            "how": f" {summary.text}" if summary.operation else "",
+            "at": rfc3339(summary.at) if summary.at else None,
+            "next": summary.next,
+        },
+        "note": summary.why or read(lambda db: note_of(db, host)),
+        "late": fields.lateness(delay_view(delay_of(parts, host, facts.running))),
+        "blocked": {
+            "busy": "",
+            "rebuild": "",
+            "wake": "" if parts.power.find_lan() else NO_LAN,
+            **blocked(facts),
+        },
+        "installation": installation(plan),
+        "erases": [disk.described for disk in shown.chosen] or list(disks),
+        "machine": machine_view(host, reported, ()),
+        "inventory": inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id))),
+    }
+
+
+def operation_standing(parts: Parts, operation: Operation) -> View:
+    found = progress(parts, operation)
+    _, first_line = parts.store.read(lambda db: activity.extent(db, operation.id))
+    steps = [
+        {
+            **step,
+            "name": step["title"],
+            "line": step["line"] or (step["since"] and first_line) or None,
+        }
+        for step in found["steps"]
+    ]
+    if failure := found["failure"]:
+        lines = [activity_view(line) for line in failure.lines]
+        failure = {"cause": failure.cause, "evidence": lines, "advice": failure.advice}
+    return {
+        "operation": operation_view(operation),
+        "steps": steps,
+        "failure": failure,
+        **{name: found[name] for name in ("undo", "retry", "newer", "needs_password")},
+    }

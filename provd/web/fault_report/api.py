@@ -1,0 +1,73 @@
+"""The route that downloads a fault report."""
+
+from collections.abc import Iterator
+from functools import partial
+from typing import Annotated
+
+import trio
+from quart import Blueprint, Response
+
+from provd.domain.operations import Operation
+from provd.domain.text.secrets import Secret
+from provd.proxmox.credentials.files import credentials_dir
+from provd.store.database import now
+from provd.web.daemon_parts import Parts
+from provd.web.fault_report import FILE_NAME
+from provd.web.fault_report.report import Daemon, Sources, write_report
+from provd.web.http.endpoints import Media, endpoint
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("report", __name__, url_prefix="/api")
+    one_at_a_time = trio.CapacityLimiter(1)
+
+    @api.get("/report")
+    @endpoint
+    async def download_report(
+        *,
+        operation: Annotated[
+            str | None, "A number, or a host's name. Default: the newest that failed, else the newest."
+        ] = None,
+    ) -> Annotated[Response, Media("text/plain")]:
+        """Download a fault report: versions, doctor, and an operation with its boot progress and logs.
+
+        It has no secrets, but host names, addresses and serial numbers. If the doctor has no recent
+        results, provd checks again, without test packet and power drivers.
+        """
+        write = partial(write_report, await _sources(parts), operation)
+        text = await trio.to_thread.run_sync(write, limiter=one_at_a_time)
+        response = Response(text, content_type="text/plain; charset=utf-8")
+        response.headers["Content-Disposition"] = f'attachment; filename="{FILE_NAME.format(now())}"'
+        return response
+
+    return api
+
+
+async def _sources(parts: Parts) -> Sources:
+    """The report is written in a thread, and the daemon's parts belong to the event loop."""
+    doctor, last = await parts.doctor.recent(), parts.cluster_monitor.last
+
+    def secrets(operation: Operation | None) -> list[Secret]:
+        return trio.from_thread.run_sync(lambda: list(_in_memory(parts, operation)))
+
+    daemon = Daemon(
+        survey=last.survey if last is not None else None,
+        expected_hops=parts.trail.expected_hops,
+        contacts=lambda mac: trio.from_thread.run_sync(parts.trail.trail_of, mac),
+        secrets=secrets,
+    )
+    return Sources(
+        config=parts.config,
+        database=parts.store.path,
+        doctor=doctor,
+        daemon=daemon,
+        seal=parts.seal,
+        credentials=credentials_dir(parts.settings.layers.environ),
+    )
+
+
+def _in_memory(parts: Parts, operation: Operation | None) -> Iterator[Secret]:
+    if operation is not None and (password := parts.passwords.of(operation.id)) is not None:
+        yield password
+    if (token := parts.cluster_access.credentials.token) is not None:
+        yield token.secret

@@ -1,0 +1,190 @@
+"""What a fault report says about an operation and its machine."""
+
+from collections.abc import Iterator, Sequence
+
+from provd.baremetal.pxe.boot_progress import Heard
+from provd.domain.baremetal.hardware import Disk, Link
+from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.hosts import Host, Mac, OperationId
+from provd.domain.operations import BUILDS, Kind, Operation, Outcome
+from provd.domain.text import wording
+from provd.provisioning.progress.last_attempt import EVENTS, Attempt, last_attempt, passed
+from provd.store import activity, hosts, images, operations, steps
+from provd.store.baremetal import (
+    disk_selections,
+    hardware,
+    identities,
+    inspections,
+    installer_logs,
+    selftests,
+)
+from provd.store.database import Db
+from provd.store.host_os import profile_steps
+from provd.web.fault_report.document import Missing, fields
+from provd.web.json_views import rfc3339
+from provd.web.operations.log_download import as_text
+from provd.web.provisioning.boot_progress import TITLES, stations_of_attempt
+
+MOST_LINES = 5000
+"""Of the operation's log. A rebuild has about a hundred."""
+LOOK_BACK = 100
+"""Operations in which a name is searched."""
+LONGEST_NUMBER = 18
+"""Digits that SQLite accepts."""
+
+
+def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
+    """The operation, and why it is this one. `wanted` is a number or a host's name. Raises `NotFound`."""
+    if wanted is None:
+        if (failed := operations.last_failed(db)) is not None:
+            return failed, "the newest one that failed"
+        newest = next(iter(operations.latest(db, 1)), None)
+        return newest, "the newest one; none has failed" if newest else "provd has no operations yet"
+    if wanted.isascii() and wanted.isdigit() and len(wanted) <= LONGEST_NUMBER:
+        return operations.get(db, OperationId(int(wanted))), "as requested"
+    # The host of a test installation is gone afterwards.
+    named = (one for one in operations.latest(db, LOOK_BACK) if one.hostname == wanted.lower())
+    if (newest := next(named, None)) is not None:
+        return newest, "the newest one of this host"
+    host = hosts.named(db, wanted.lower())
+    newest = next(iter(operations.latest(db, 1, host_id=host.id)), None)
+    return newest, "the newest one of this host" if newest else f"{host.hostname} has no operations"
+
+
+def host_of(db: Db, operation: Operation) -> Host:
+    """Raises `Missing` or `NotFound`."""
+    if operation.host_id is None:
+        raise Missing(f"the host {operation.hostname} was removed")
+    return hosts.get(db, operation.host_id)
+
+
+def mac_of(db: Db, operation: Operation) -> Mac:
+    """Raises like `host_of`."""
+    if operation.kind is Kind.SELFTEST:
+        return selftests.get(db, operation.id).test.vm.mac
+    return host_of(db, operation).mac
+
+
+def outcome(db: Db, operation: Operation) -> Iterator[str]:
+    image_id = operations.image_of(db, operation.id)
+    yield from fields(
+        {
+            "Number": operation.id,
+            "Kind": operation.kind,
+            "Host": operation.hostname,
+            "Image": next((one.name for one in images.everything(db) if one.id == image_id), None),
+            "Started": f"{rfc3339(operation.started_at)} by {operation.started_by}",
+            "Finished": operation.finished_at and rfc3339(operation.finished_at),
+            "Outcome": operation.outcome or "not finished",
+            "Paused": operation.paused,
+            "Cause": operation.reason.cause,
+        }
+    )
+    yield from (f"Evidence: {sentence}" for sentence in operation.reason.evidence)
+    yield from (f"Advice: {sentence}" for sentence in operation.reason.advice)
+
+
+def step_lines(db: Db, operation: Operation) -> Iterator[str]:
+    for row in steps.of(db, operation.id):
+        state = row.outcome or ("running" if row.started else "not started")
+        detail = "; ".join(filter(None, [row.detail, "undone" if row.undone and row.started else ""]))
+        yield _row(rfc3339(row.started_at) if row.started_at else None, state, row.title, detail)
+    for step in profile_steps.of(db, operation.id):
+        yield _row("profile", step.outcome or "not started", step.title, step.detail)
+
+
+def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
+    """From the log, so that it is the boot of this operation. `expected`: None if it is unknown."""
+    attempt = last_attempt(db, operation.host_id) if operation.host_id is not None else None
+    if attempt is None or attempt.operation.id != operation.id:
+        attempt = Attempt(operation=operation, passed=passed(activity.milestones(db, operation.id, EVENTS)))
+    # An operation that failed before any boot was due has missed no step of it.
+    is_due = (
+        operation.kind in (*BUILDS, Kind.SELFTEST)
+        and operation.outcome is Outcome.FAILED
+        and bool(attempt.passed)
+    )
+    for one in stations_of_attempt(attempt, None, expected or (), waits=True):
+        if one["at"] is not None:
+            times = f" ({one['times']} times)" if one["times"] > 1 else ""
+            yield _row(one["at"], "seen", one["title"] + times, one["message"])
+        elif is_due and expected is not None:
+            yield _row(None, "not seen", one["title"], "")
+
+
+def contacts(heard: Sequence[Heard]) -> Iterator[str]:
+    for one in heard:
+        yield _row(rfc3339(one.at), one.contact.address, TITLES[one.contact.hop], one.contact.message)
+
+
+def machine(db: Db, operation: Operation) -> Iterator[str]:
+    """What this operation, the host's last inspection and its last installation have found."""
+    if (selection := disk_selections.find(db, operation.id)) is not None:
+        seen = selection.seen.disks if selection.seen is not None else selection.installer_disks or ()
+        yield from (f"Disk seen in this operation: {one.detailed}" for one in seen)
+        yield from (f"Disk selected for the system: {one.described}" for one in selection.chosen)
+    if operation.kind is Kind.SELFTEST:
+        record = selftests.get(db, operation.id)
+        model, place = record.test.model, record.test.place
+        yield f"The {record.machine}, like {model.name}: {model.firmware}, {model.layout}"
+        yield from fields(
+            {"MAC address": record.test.vm.mac, "Network": place.network, "Storage": place.storage}
+        )
+        return
+    host = host_of(db, operation)
+    yield from fields({"MAC address": host.mac, "Address": host.ip, "Server type": host.server_type})
+    yield f"State: {host.state} since {rfc3339(host.state_since)}"
+    identity = identities.get(db, host.id)
+    if (known := identity.undecided or identity.known) is not None:
+        yield from fields({"UUID": known.uuid, "Serial numbers": ", ".join(known.serials)})
+    number = inspections.latest(db, host.id)
+    inspection = inspections.get(db, number) if number is not None else None
+    if inspection is not None and inspection.machine is not None:
+        found = inspection.machine
+        yield f"Inspection {number}:"
+        yield from _indented(fields({"Product": found.product, "Memory": _memory(inspection.memory_mib)}))
+        yield from _parts(found.links, found.disks)
+    if (reported := hardware.get(db, host.id)) is not None:
+        last = reported.hardware
+        values = {
+            "Product": last.product,
+            "Processor": last.processor,
+            "Memory": _memory(last.memory_mib),
+            "Firmware": last.firmware,
+            "Boot mode": None if last.bios is None else "BIOS" if last.bios else "UEFI",
+            "Secure Boot": "on" if last.secure_boot else None,
+        }
+        yield f"Last report of the machine, at {rfc3339(reported.at)}:"
+        yield from _indented(fields(values))
+        yield from _parts(last.links, last.disks or ())
+
+
+def log(db: Db, operation: Operation) -> Iterator[str]:
+    count, _ = activity.extent(db, operation.id)
+    if count > MOST_LINES:
+        yield f"The last {MOST_LINES} of {count} lines. `provd operation log {operation.id}` prints all."
+    for line in reversed(activity.latest(db, MOST_LINES, operation_id=operation.id)):
+        yield as_text(line).removesuffix("\n")
+
+
+def installer_log(db: Db, operation: Operation) -> list[str]:
+    """Quoted, because the machine writes whole lines. Not parsed: a repeated file name would hide a file."""
+    return [f"| {line}" for line in installer_logs.of(db, operation.id).splitlines()]
+
+
+def _row(at: str | None, state: str, title: str, detail: str) -> str:
+    return f"{at or '':<24}  {state:<11}  {title}{': ' if detail else ''}{detail}"
+
+
+def _memory(mib: int | None) -> str | None:
+    return wording.size(mib << 20) if mib else None
+
+
+def _parts(links: Sequence[Link], disks: Sequence[Disk]) -> list[str]:
+    return _indented(
+        [*(f"Network card: {one.described}" for one in links), *(f"Disk: {one.detailed}" for one in disks)]
+    )
+
+
+def _indented(lines: Sequence[str]) -> list[str]:
+    return [f"  {line}" for line in lines]

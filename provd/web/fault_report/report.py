@@ -1,0 +1,141 @@
+"""Puts a fault report together, in the daemon or in the command while the daemon does not run."""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import TypeVar
+
+from attrs import frozen
+
+from provd.admin.doctor.doctor import Report
+from provd.baremetal.pxe.boot_progress import Heard
+from provd.config.provisioning import Config
+from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.checks import most_urgent_first, summary
+from provd.domain.cluster.cluster import Survey
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Mac
+from provd.domain.operations import Operation
+from provd.domain.text.secrets import Secret
+from provd.store.database import Db, now
+from provd.store.read_only import open_read_only
+from provd.system.keys import Seal
+from provd.web.fault_report import known_secrets, versions
+from provd.web.fault_report import operation as about
+from provd.web.fault_report.document import Missing, Section, reason_of, render, section
+from provd.web.fault_report.redaction import Redaction
+from provd.web.json_views import rfc3339
+
+T = TypeVar("T")
+
+
+@frozen(kw_only=True)
+class Daemon:
+    """What only the running daemon knows."""
+
+    survey: Survey | None
+    expected_hops: tuple[Hop, ...]
+    contacts: Callable[[Mac], Sequence[Heard]]
+    secrets: Callable[[Operation | None], Iterable[Secret]]
+
+
+@frozen(kw_only=True)
+class Sources:
+    """Each is a `Missing` if it is not available."""
+
+    config: Config | Missing
+    database: Path | Missing
+    doctor: Report | Missing
+    daemon: Daemon | Missing
+    seal: Seal | Missing
+    credentials: Path | None
+    """The directory of systemd's credentials."""
+
+
+def write_report(sources: Sources, wanted: str | None) -> str:
+    """Blocks, and changes nothing. Raises `NotFound` if the database does not have what is `wanted`."""
+    with ExitStack() as stack:
+        db = attempt(lambda: stack.enter_context(open_read_only(need(sources.database))))
+        chosen = attempt(lambda: about.choose(need(db), wanted))
+        if isinstance(chosen, Missing) and isinstance(chosen.__cause__, NotFound):
+            raise chosen.__cause__
+        sections = list(_of_provd(sources, db))
+        if isinstance(chosen, Missing):
+            operation, subject = None, "unknown"
+            sections.append(Section("Operation", [], str(chosen)))
+        elif (operation := chosen[0]) is None:
+            subject = f"none ({chosen[1]})"
+        else:
+            subject = f"{operation.id}, {operation.noun} of {operation.hostname} ({chosen[1]})"
+            sections += _of_operation(sources, need(db), operation)
+        secrets, unread = _secrets(sources, db, operation)
+    top = [f"provd report, {rfc3339(now())}", f"Operation: {subject}"]
+    if isinstance(sources.daemon, Missing):
+        top.append(f"Written without the daemon: {sources.daemon}")
+    if unread and operation is not None:
+        top.append(f"The logs were not compared with all of provd's secrets: {unread}")
+    return render(top, sections, Redaction(secrets))
+
+
+def attempt(read: Callable[[], T]) -> T | Missing:
+    try:
+        return read()
+    # A fence, like the one in `section`.
+    except Exception as exc:
+        missing = Missing(reason_of(exc))
+        missing.__cause__ = exc
+        return missing
+
+
+def need(source: T | Missing) -> T:
+    if isinstance(source, Missing):
+        raise source
+    return source
+
+
+def _of_provd(sources: Sources, db: Db | Missing) -> Iterator[Section]:
+    def programs() -> Iterator[str]:
+        yield from versions.programs()
+        yield from versions.schema(need(db))
+
+    survey = sources.daemon.survey if isinstance(sources.daemon, Daemon) else None
+    yield section("Versions", programs)
+    yield section("Boot loaders", lambda: versions.loaders(need(sources.config)))
+    yield section("Images", lambda: versions.installer_images(need(db)))
+    yield section("Cluster nodes", lambda: versions.members(need(db), survey))
+    yield section("Doctor", lambda: _checks(need(sources.doctor)))
+
+
+def _checks(report: Report) -> Iterator[str]:
+    yield f"Checked at {rfc3339(report.at)}: {summary(report.checks)}"
+    for check in most_urgent_first(report.checks):
+        yield f"{check.result:<7}  {check.name}: {check.message}"
+        yield from (f"{'':<7}  {more}" for more in (check.evidence, check.advice) if more)
+
+
+def _of_operation(sources: Sources, db: Db, operation: Operation) -> Iterator[Section]:
+    def contacts() -> Iterator[str]:
+        if isinstance(sources.daemon, Missing):
+            raise Missing("only the running daemon has them")
+        return about.contacts(sources.daemon.contacts(about.mac_of(db, operation)))
+
+    expected = sources.daemon.expected_hops if isinstance(sources.daemon, Daemon) else None
+    yield section("Operation", lambda: about.outcome(db, operation))
+    yield section("Steps", lambda: about.step_lines(db, operation))
+    yield section("Boot progress", lambda: about.boot_trail(db, operation, expected))
+    yield section("Boot requests since provd started", contacts)
+    yield section("Hardware", lambda: about.machine(db, operation))
+    yield section("Log of the operation", lambda: about.log(db, operation))
+    yield section("Log of the installer", lambda: about.installer_log(db, operation))
+
+
+def _secrets(sources: Sources, db: Db | Missing, operation: Operation | None) -> tuple[list[Secret], str]:
+    """Also why some could not be read."""
+    found: list[Secret] = []
+    results = [
+        attempt(lambda: found.extend(known_secrets.configured(need(sources.config), sources.credentials))),
+        attempt(lambda: found.extend(known_secrets.sealed(need(db), need(sources.seal)))),
+    ]
+    if isinstance(daemon := sources.daemon, Daemon):
+        results.append(attempt(lambda: found.extend(daemon.secrets(operation))))
+    return found, next((str(one) for one in results if one is not None), "")

@@ -1,0 +1,75 @@
+"""The versions in a fault report: of provd, its loaders and images, and the cluster's members."""
+
+import platform
+from collections.abc import Iterator
+from contextlib import suppress
+from importlib import metadata
+
+from provd import __version__
+from provd.baremetal.pxe.ipxe.loaders import load_loaders
+from provd.config.provisioning import Config
+from provd.domain.cluster.cluster import Survey
+from provd.domain.updates.packages import Updates
+from provd.store import hosts, images
+from provd.store.cluster import node_machines
+from provd.store.database import Db, migrations, schema_version
+from provd.store.read_only import SQLITE_VERSION
+from provd.store.updates import pending
+from provd.web.fault_report.document import fields
+from provd.web.json_views import rfc3339
+
+LIBRARIES = ("trio", "hypercorn", "quart", "httpx", "paramiko", "cryptography", "scapy", "tftpy", "apprise")
+
+
+def programs() -> Iterator[str]:
+    yield from fields({"provd": __version__, "Python": platform.python_version()})
+    with suppress(OSError):
+        yield f"OS: {platform.freedesktop_os_release()['PRETTY_NAME']}"
+    yield f"Kernel: {platform.system()} {platform.release()} {platform.machine()}"
+    yield f"SQLite: {SQLITE_VERSION}"
+    for name in LIBRARIES:
+        try:
+            yield f"{name}: {metadata.version(name)}"
+        except metadata.PackageNotFoundError:
+            yield f"{name}: not installed"
+
+
+def schema(db: Db) -> Iterator[str]:
+    yield f"Schema: {schema_version(db)}. This provd uses {len(migrations())}"
+
+
+def loaders(config: Config) -> Iterator[str]:
+    if not config.pxe.enabled:
+        yield "Not used: pxe.enabled is false."
+        return
+    found = load_loaders(config.pxe.loader_dir, config.pxe.loaders)
+    for name, one in sorted(found.by_name.items()):
+        notes = [
+            f"version {one.version or 'unknown'}",
+            *(["signed"] if one.signed else []),
+            *(f"default for {kind}" for kind, usual in found.usual.items() if usual.name == name),
+        ]
+        yield f"{name}: {', '.join(notes)}"
+
+
+def installer_images(db: Db) -> Iterator[str]:
+    for one in images.everything(db):
+        default = ", default" if one.is_default else ""
+        yield f"{one.name}: {one.product} {one.release}{default}, SHA-256 {one.sha256}"
+
+
+def members(db: Db, survey: Survey | None) -> Iterator[str]:
+    """`survey`: the last check of the cluster. The database has only the image and the kernel."""
+    nodes = survey.cluster.nodes if survey is not None and survey.cluster is not None else ()
+    by_name, installed = {host.hostname: host for host in hosts.everyone(db)}, images.installed(db)
+    for name in sorted({*(node.name for node in nodes), *(one.name for one in node_machines.current(db))}):
+        known = []
+        if survey is not None and (release := survey.releases.get(name)):
+            known.append(f"Proxmox VE {release} at {rfc3339(survey.at)}")
+        if (host := by_name.get(name.lower())) is not None:
+            if host.id in installed:
+                known.append(f"installed from {installed[host.id].name}")
+            last = pending.report_of(db, host.id)
+            if last is not None and isinstance(last.updates, Updates) and last.updates.kernel:
+                known.append(f"kernel {last.updates.kernel} at {rfc3339(last.at)}")
+        yield f"{name}: {', '.join(known) or 'version unknown'}"

@@ -1,0 +1,98 @@
+"""The snapshots of a host."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from quart import Blueprint
+
+from provd.domain.cluster.config_backup import SAVING
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.proxmox.admin import NO_KEY
+from provd.store.host_os import config_backup as snapshots
+from provd.web.daemon_parts import Parts
+from provd.web.host_os.saved_file_views import FileSourceView, sources_view
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import Time, rfc3339
+
+
+class SavedSnapshotView(TypedDict):
+    id: int
+    taken_at: Time
+    operation_id: OperationId | None
+    """The rebuild that took it. null: it is a regular one."""
+    pinned: bool
+    """The host is being restored from it."""
+    changes: Sequence[str]
+    """Since the regular saved settings before these."""
+    lost: Sequence[str]
+    """The essential files that these lack, and that the regular saved settings before them had."""
+    held: bool
+    """It is kept longer, because the one after it has lost essential files."""
+    damaged: bool
+    half_restored: bool
+    """The host had unfinished steps that restore something. A replacement prefers other saved settings."""
+
+
+class SavedSnapshotList(TypedDict):
+    snapshots: Sequence[SavedSnapshotView]
+    """Newest first."""
+    archives: Sequence[FileSourceView]
+    """Of its rebuilds, newest first."""
+    checked_at: Time | None
+    """When the host was last found to be as in its newest regular saved settings."""
+    error: str | None
+    """Why the last attempt failed."""
+    paused: str | None
+    """Why provd cannot take one now."""
+    regular: bool
+    """`proxmox.snapshots` is on."""
+
+
+def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
+    read = parts.store.read
+    attempt = parts.fleet.duties.record(SAVING, host.hostname)
+    paused = read(lambda db: parts.snapshots.obstacle(db, host))
+    return {
+        "snapshots": [
+            {
+                "id": one.id,
+                "taken_at": rfc3339(one.taken_at),
+                "operation_id": one.operation_id,
+                "pinned": one.pinned,
+                "changes": one.changes or (),
+                "lost": one.lost,
+                "held": one.held,
+                "damaged": one.damaged,
+                "half_restored": one.facts.half_restored,
+            }
+            for one in read(lambda db: snapshots.history(db, host.id))
+        ],
+        "archives": [one for one in sources_view(parts.saved_files, host)["sources"] if one["expires_at"]],
+        "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
+        "error": attempt.error or None if attempt else None,
+        "paused": paused or (NO_KEY if parts.cluster_access.credentials.key is None else None),
+        "regular": parts.config.proxmox.snapshots,
+    }
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("snapshots", __name__, url_prefix="/api")
+
+    @api.get("/hosts/<id:host_id>/snapshots")
+    @endpoint
+    async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
+        """List the saved settings from which a dead node can be replaced."""
+        return snapshots_view(parts, parts.fleet.host(host_id))
+
+    @api.post("/hosts/<id:host_id>/snapshots")
+    @endpoint
+    async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
+        """Save the settings of a running node now. They are stored if they differ from the last ones."""
+        await parts.snapshots.take(host_id)
+        view = snapshots_view(parts, parts.fleet.host(host_id))
+        if view["error"]:
+            raise Conflict(f"the settings were not saved: {view['error']}")
+        return view
+
+    return api

@@ -1,0 +1,195 @@
+"""The saved files of a host, as the API and the page show them."""
+
+from collections.abc import Sequence
+from datetime import UTC, datetime
+from typing import Literal, TypedDict
+from urllib.parse import urlencode
+
+from provd.domain.cluster.config_backup import Archive
+from provd.domain.errors import StoreError
+from provd.domain.hosts import Host, OperationId
+from provd.domain.text.file_names import escaped, unescaped
+from provd.host_os.config_backup.browsing import Item, find, kind_of, name_of, other_copies, search, sources
+from provd.host_os.config_backup.changes import changes, owner_of
+from provd.host_os.config_backup.reading import Saved, SavedFiles
+from provd.web.json_views import Time, rfc3339
+
+
+class FileSourceView(TypedDict):
+    name: str
+    """For the parameter `source`, such as `archive-3` or `snapshot-12`."""
+    kind: Literal["archive", "snapshot"]
+    taken_at: Time
+    operation_id: OperationId | None
+    """The operation that saved it. null: these are regular saved settings."""
+    expires_at: Time | None
+    """Of an archive."""
+    files: int | None
+    """Of an archive."""
+    size: int | None
+    """Of an archive, in bytes."""
+    damaged: bool
+    """Of saved settings, when they were read last."""
+
+
+class FileSourceList(TypedDict):
+    sources: Sequence[FileSourceView]
+    """The archives, then the saved settings, each newest first."""
+    error: str | None
+    """Why the archives cannot be listed."""
+
+
+class SavedFileView(TypedDict):
+    path: str
+    """Invisible characters, spaces at the ends of a name, and bytes that are not UTF-8 are written as `%0A`.
+    The parameter `path` takes this form."""
+    name: str
+    type: Literal["file", "folder", "link"]
+    size: int
+    """In bytes. Of a folder: of all files below it."""
+    files: int
+    """Of a folder: the files and links below it."""
+    mode: str | None
+    """Such as `0644`. null: only the folder's content was saved."""
+    owner: str | None
+    modified_at: Time | None
+    link: str | None
+
+
+class OtherCopyView(TypedDict):
+    source: FileSourceView
+    entry: SavedFileView
+
+
+class SavedFileListing(TypedDict):
+    source: FileSourceView
+    entry: SavedFileView
+    """The path itself."""
+    entries: Sequence[SavedFileView]
+    """Directly in the folder, by name."""
+    others: Sequence[OtherCopyView]
+    """Other archives and the newest saved settings that have the folder, or another version of the file."""
+    next: str | None
+    """The path of the next page."""
+
+
+class FileMatchView(TypedDict):
+    path: str
+    source: FileSourceView
+    """The newest one that has it. Its `taken_at` is when provd last saw the file."""
+    href: str
+    """Its page."""
+
+
+class FileMatchList(TypedDict):
+    matches: Sequence[FileMatchView]
+    """By path."""
+    has_more: bool
+    unread: Sequence[str]
+    """Why some saved settings or archives could not be searched."""
+
+
+class SavedFileChanges(TypedDict):
+    source: FileSourceView
+    against: FileSourceView | None
+    """null: there is no other version to compare with."""
+    differences: Sequence[str]
+    """Such as `mode: 0644 → 0600`. Empty: the versions are equal."""
+    diff: str
+    """A unified diff for reading: control characters are escaped. Empty for binary and very large files."""
+
+
+def source_view(saved: Saved) -> FileSourceView:
+    archive = saved if isinstance(saved, Archive) else None
+    return {
+        "name": name_of(saved),
+        "kind": kind_of(saved),
+        "taken_at": rfc3339(saved.taken_at),
+        "operation_id": saved.operation_id,
+        "expires_at": rfc3339(archive.expires_at) if archive else None,
+        "files": archive.files if archive else None,
+        "size": archive.size if archive else None,
+        "damaged": not isinstance(saved, Archive) and saved.damaged,
+    }
+
+
+def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
+    try:
+        archives, error = files.archives(host), None
+    except StoreError as exc:
+        archives, error = [], str(exc)
+    found: list[Saved] = [*archives, *files.snapshots(host)]
+    return {"sources": [source_view(one) for one in found], "error": error}
+
+
+def file_view(item: Item) -> SavedFileView:
+    entry, path = item.entry, f"/{escaped(item.path)}"
+    modified = datetime.fromtimestamp(entry.modified, UTC) if entry and entry.modified else None
+    return {
+        "path": path,
+        "name": path.rpartition("/")[2],
+        "type": "file" if item.file else "link" if entry and entry.link else "folder",
+        "size": item.size,
+        "files": item.files,
+        "mode": f"{entry.mode:04o}" if entry else None,
+        "owner": owner_of(entry) if entry else None,
+        "modified_at": rfc3339(modified) if modified else None,
+        "link": escaped(entry.link) if entry and entry.link else None,
+    }
+
+
+async def listing_view(
+    files: SavedFiles,
+    host: Host,
+    path: str,
+    source: str | None,
+    after: str,
+    limit: int,
+    *,
+    hints: bool = True,
+) -> SavedFileListing:
+    found = await find(
+        files, sources(files, host, source), unescaped(path), unescaped(after), limit, hints=hints
+    )
+    entry, entries = file_view(found.item), [file_view(one) for one in found.children]
+    following = None
+    if found.has_more:
+        query = {"source": name_of(found.saved), "path": entry["path"], "after": entries[-1]["name"]}
+        following = f"/api/hosts/{host.id}/files?{urlencode(query)}&limit={limit}"
+    others = [] if after else await other_copies(files, host, found)
+    return {
+        "source": source_view(found.saved),
+        "entry": entry,
+        "entries": entries,
+        "others": [{"source": source_view(one.saved), "entry": file_view(one.item)} for one in others],
+        "next": following,
+    }
+
+
+async def matches_view(
+    files: SavedFiles, host: Host, name: str, source: str | None, limit: int
+) -> FileMatchList:
+    try:
+        among, unread = sources(files, host, source), []
+    except StoreError as exc:
+        among, unread = [] if source else [*files.snapshots(host)], [str(exc)]
+    found = await search(files, among, unescaped(name), limit)
+    matches = [_match_view(host, f"/{escaped(path)}", found.paths[path]) for path in sorted(found.paths)]
+    return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}
+
+
+def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
+    query = urlencode({"source": name_of(saved), "path": path})
+    return {"path": path, "source": source_view(saved), "href": f"/hosts/{host.id}/files?{query}"}
+
+
+async def changes_view(
+    files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
+) -> SavedFileChanges:
+    found = await changes(files, host, unescaped(path), source, against)
+    return {
+        "source": source_view(found.new),
+        "against": source_view(found.old) if found.old else None,
+        "differences": found.differences,
+        "diff": found.diff,
+    }

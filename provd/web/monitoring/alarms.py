@@ -1,0 +1,21 @@
+"""Tells the notifier and the heartbeat what only all parts of the daemon together know."""
+
+from functools import partial
+
+from provd.domain.activity import NewActivity
+from provd.store.background import contained
+from provd.web.daemon_parts import Parts
+from provd.web.monitoring import heartbeat
+from provd.web.monitoring.health import concerns_of
+
+
+def connect_alarms(parts: Parts) -> None:
+    parts.notifier.standing = partial(_standing, parts)
+    parts.fleet.duties.add(heartbeat.assignment(parts))
+
+
+def _standing(parts: Parts) -> list[NewActivity]:
+    concerns = []
+    with contained(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
+        concerns = concerns_of(parts)
+    return [*parts.node_watch.standing(), *parts.judge.standing(concerns)]

@@ -1,0 +1,56 @@
+"""provd calls the heartbeat service only while it can work and can raise an alarm itself."""
+
+from functools import partial
+
+from quart import Blueprint
+
+from provd.domain.checks import Result
+from provd.domain.errors import Conflict, NotificationFailed
+from provd.monitoring.notifications.heartbeat import HEARTBEAT, call
+from provd.store.background_jobs.registry import Assignment
+from provd.web.admin.readiness import HEALTH
+from provd.web.admin.status import problems
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("heartbeat", __name__)
+
+    @routes.post("/api/heartbeat/test")
+    @endpoint
+    async def test_heartbeat() -> None:
+        """Call the heartbeat service now, unless provd cannot work."""
+        failure = None
+        try:
+            await beat(parts)
+        except NotificationFailed as exc:
+            failure = exc
+        await parts.fleet.duties.report(HEARTBEAT, error=str(failure or ""))
+        if failure is not None:
+            raise failure
+
+    return routes
+
+
+def assignment(parts: Parts) -> Assignment:
+    return Assignment(
+        HEARTBEAT, partial(beat, parts), subjects=lambda: ("",) if parts.config.heartbeat.url else ()
+    )
+
+
+async def beat(parts: Parts, _subject: str = "") -> None:
+    """Raises `Conflict` and `NotificationFailed`."""
+    if (url := parts.config.heartbeat.url) is None:
+        raise Conflict("there is no heartbeat URL. Name one: `provd settings set heartbeat.url --file -`")
+    if reason := _why_silent(parts):
+        raise Conflict(f"provd withholds the heartbeat, because {reason}. See `provd status`")
+    await call(url)
+
+
+def _why_silent(parts: Parts) -> str:
+    if blocked := [one.name for one in problems(parts, HEALTH) if one.result is Result.BLOCKED]:
+        return f"it cannot work ({', '.join(blocked)})"
+    if parts.recovery.copies.lockout.is_locked_out:
+        return "the cluster refuses it"
+    return "no target gets its alarms" if parts.notifier.reaches_nobody else ""

@@ -1,0 +1,194 @@
+"""The metrics of `GET /metrics`. prometheus-client writes their format.
+
+Each number is counted where it arises or read from the database, so nothing is collected until Prometheus
+asks. Results of operations come from the database, so their counters survive a restart.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import accumulate, product
+
+from prometheus_client import CollectorRegistry, ProcessCollector
+from prometheus_client.exposition import choose_encoder
+from prometheus_client.metrics_core import (
+    CounterMetricFamily,
+    GaugeMetricFamily,
+    HistogramMetricFamily,
+    InfoMetricFamily,
+    Metric,
+)
+from prometheus_client.registry import Collector
+
+from provd import __version__
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, MERGED
+from provd.baremetal.images.live_file import LIVE
+from provd.baremetal.pxe.tftp.transfer import Outcome as Transfer
+from provd.domain.health import Status
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind, Outcome
+from provd.store import hosts, operations
+from provd.system import loop_delay
+from provd.web.daemon_parts import Parts
+from provd.web.monitoring.health import accepted_views, concerns_of
+from provd.web.recovery.metrics import forecast_metrics
+
+FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)
+
+
+def exposition(parts: Parts, accept: str) -> tuple[bytes, str]:
+    """The metrics in the format that `accept` asks for, and their content type."""
+    registry = CollectorRegistry(auto_describe=False)
+    ProcessCollector(registry=registry)
+    registry.register(Metrics(parts))
+    encode, content_type = choose_encoder(accept)
+    return encode(registry), content_type
+
+
+class Metrics(Collector):
+    def __init__(self, parts: Parts) -> None:
+        self._parts = parts
+
+    def collect(self) -> Iterator[Metric]:
+        for metrics in (
+            about_provd,
+            about_hosts,
+            about_health,
+            about_forecast,
+            about_duties,
+            about_operations,
+            about_network_boot,
+            about_notifications,
+        ):
+            yield from metrics(self._parts)
+
+
+def about_provd(parts: Parts) -> Iterator[Metric]:
+    yield InfoMetricFamily("provd_build", "The version of provd.", {"version": __version__})
+    delay = parts.loop_delay
+    yield HistogramMetricFamily(
+        "provd_event_loop_delay_seconds",
+        "How long events had to wait for the event loop at most, by turn of the loop.",
+        buckets=buckets(loop_delay.BOUNDS, delay.counts),
+        sum_value=delay.seconds,
+    )
+
+
+def about_hosts(parts: Parts) -> Iterator[Metric]:
+    everyone = parts.store.read_cached(hosts.everyone)
+    states = Counter(host.state for host in everyone)
+    yield family(GaugeMetricFamily, "provd_hosts", "Hosts by state.", "state", {s: states[s] for s in State})
+    states_of = GaugeMetricFamily(
+        "provd_host_state", "1 for the current state of each registered host.", labels=["hostname", "state"]
+    )
+    for host in everyone:
+        states_of.add_metric([host.hostname, host.state], 1)
+    yield states_of
+
+
+def about_health(parts: Parts) -> Iterator[Metric]:
+    reports = parts.node_watch.reports().values()
+    health = GaugeMetricFamily(
+        "provd_node_health", "1 for the current health of each node, else 0.", labels=["node", "status"]
+    )
+    for report, status in product(reports, Status):
+        health.add_metric([report.name, status], report.health.status is status)
+    yield health
+    pending = {one.name: one.pending_updates for one in reports if one.pending_updates is not None}
+    yield family(GaugeMetricFamily, "provd_node_pending_updates", "Packages to update.", "node", pending)
+    yield family(
+        GaugeMetricFamily,
+        "provd_node_settings_saved_timestamp_seconds",
+        "When the saved settings were last known to be current.",
+        "node",
+        {one.name: one.saved_at.timestamp() for one in reports if one.saved_at is not None},
+    )
+    concerns = concerns_of(parts)
+    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns))
+    each = GaugeMetricFamily(
+        "provd_concern", "1 for a condition that needs a person, 0 if accepted.", labels=["name", "subject"]
+    )
+    accepted = {(one["name"], one["subject"]): 0 for one in accepted_views(parts)}
+    for labels, value in (accepted | {(one.name, one.subject): 1 for one in concerns}).items():
+        each.add_metric(labels, value)
+    yield each
+
+
+def about_forecast(parts: Parts) -> Iterator[Metric]:
+    return forecast_metrics(parts.forecasts.current())
+
+
+def about_duties(parts: Parts) -> Iterator[Metric]:
+    successes = GaugeMetricFamily(
+        "provd_duty_success_timestamp_seconds",
+        "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
+        labels=["name", "subject"],
+    )
+    for one in parts.fleet.duties.standings():
+        at = one.record.succeeded_at
+        successes.add_metric([one.duty.name, one.subject], at.timestamp() if at else 0)
+    yield successes
+
+
+def about_operations(parts: Parts) -> Iterator[Metric]:
+    running = Counter(one.kind for one in parts.store.read_cached(operations.active))
+    yield family(
+        GaugeMetricFamily,
+        "provd_operations_running",
+        "Running operations, also paused ones.",
+        "kind",
+        {kind: running[kind] for kind in Kind},
+    )
+    durations = HistogramMetricFamily(
+        "provd_operation_duration_seconds",
+        "Finished operations by kind, outcome and duration.",
+        labels=["kind", "outcome"],
+    )
+    finished = parts.store.read_cached(operations.durations)
+    none = [0] * (len(operations.DURATION_BOUNDS) + 1), 0.0
+    for key in product(Kind, Outcome):
+        counts, seconds = finished.get(key, none)
+        durations.add_metric(key, buckets(operations.DURATION_BOUNDS, counts), seconds)
+    yield durations
+
+
+def about_network_boot(parts: Parts) -> Iterator[Metric]:
+    boot = parts.boot
+    for name, text, label, known, counter in (
+        ("image_sent_bytes", "Sent installer files.", "file", FILES, parts.downloads.sent),
+        ("dhcp_replies", "DHCP replies by type.", "type", ("offer", "ack"), boot.dhcp_replies),
+        ("tftp_transfers", "TFTP transfers by outcome.", "outcome", Transfer, boot.tftp_transfers),
+        ("tftp_sent_bytes", "Sent TFTP data.", "outcome", Transfer, boot.tftp_bytes),
+    ):
+        # Also zeros: Prometheus cannot see that a new counter has increased.
+        counts = {value: counter[value] for value in known}
+        yield family(CounterMetricFamily, f"provd_{name}", text, label, counts)
+
+
+def about_notifications(parts: Parts) -> Iterator[Metric]:
+    progress = parts.notifier.progress()
+    yield family(
+        GaugeMetricFamily,
+        "provd_notifications_failing",
+        "1 if the last notification to a target failed.",
+        "target",
+        {name: name in progress and bool(progress[name].error) for name in parts.notifier.targets},
+    )
+
+
+Family = GaugeMetricFamily | CounterMetricFamily
+
+
+def family(
+    kind: Callable[..., Family], name: str, text: str, label: str, values: Mapping[str, float]
+) -> Family:
+    """A metric with one label."""
+    metric = kind(name, text, labels=[label])
+    for value, number in values.items():
+        metric.add_metric([value], number)
+    return metric
+
+
+def buckets(bounds: Sequence[float], counts: Sequence[int]) -> list[tuple[str, float]]:
+    """Cumulative, as Prometheus wants them."""
+    names = [*(str(float(bound)) for bound in bounds), "+Inf"]
+    return [(name, float(count)) for name, count in zip(names, accumulate(counts), strict=True)]

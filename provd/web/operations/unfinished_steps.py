@@ -1,0 +1,62 @@
+"""What operations have left behind on a host, and the actions that resolve it."""
+
+from collections.abc import Sequence
+from functools import partial
+from typing import TypedDict
+
+from quart import Blueprint, g
+
+from provd.domain.hosts import Host, HostId
+from provd.operations.unfinished import dismiss
+from provd.recovery.repair.operation import why_no_repair
+from provd.store import operations
+from provd.store import unfinished_steps as leftovers
+from provd.store.cluster import maintenance
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+
+
+class LeftoverView(TypedDict):
+    step: str
+    """The name of the step that resolves it."""
+    message: str
+
+
+class LeftoverList(TypedDict):
+    leftovers: Sequence[LeftoverView]
+    """Empty while an operation runs on the host."""
+    cannot_repair: str | None
+    """Why a repair is not possible."""
+    in_maintenance: bool
+    """Then its end resolves what it has changed."""
+
+
+def leftovers_view(parts: Parts, host: Host) -> LeftoverList:
+    in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
+    if busy := parts.store.read(lambda db: operations.busy(db, host)):
+        return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
+    found = parts.store.read(lambda db: leftovers.of(db, host.id))
+    return {
+        "leftovers": [{"step": one.step, "message": one.message} for one in found],
+        "cannot_repair": why_no_repair(parts.cluster_access, host, frozenset(one.step for one in found))
+        or None,
+        "in_maintenance": in_maintenance,
+    }
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("leftovers", __name__, url_prefix="/api")
+
+    @api.get("/hosts/<id:host_id>/leftovers")
+    @endpoint
+    async def list_leftovers(host_id: HostId) -> LeftoverList:
+        """List what operations have left behind: guests on other nodes, HA maintenance, failed steps."""
+        return leftovers_view(parts, parts.fleet.host(host_id))
+
+    @api.delete("/hosts/<id:host_id>/leftovers/<step>")
+    @endpoint
+    async def dismiss_leftover(host_id: HostId, step: str) -> None:
+        """Forget an unfinished step that you have resolved or accept. This changes nothing in the cluster."""
+        await parts.fleet.change(partial(dismiss, host_id=host_id, step=step, by=g.actor))
+
+    return api

@@ -1,0 +1,272 @@
+"""The Overview with its grid of hosts. Its URL has the search, filters, order and layout."""
+
+import re
+from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import lru_cache
+from typing import cast
+from urllib.parse import urlencode
+
+import trio
+from attrs import asdict, evolve, frozen
+from markupsafe import Markup
+from quart import Blueprint, Response, g, request
+from werkzeug.datastructures import MultiDict
+
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import SETTLED, State
+from provd.domain.operations import Operation
+from provd.monitoring.health.nodes import NodeReport
+from provd.store import hosts, operations
+from provd.store.database import ROWS_KNOWN, Db, now
+from provd.web.daemon_parts import Parts
+from provd.web.hosts.host import as_shown, notes_of
+from provd.web.hosts.host_views import HostRecord, attention_of, records_of
+from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.running_system import RunningSystem, running_system
+from provd.web.json_views import View, health_view, operation_view, rfc3339
+from provd.web.monitoring.health import accepted_views, concerns_of
+from provd.web.overview.guests import NodeGuests
+from provd.web.overview.overview import overview_of
+from provd.web.provisioning.wipe import certificates
+from provd.web.rendering import Pages, environment, group, respond, wants_fragment
+from provd.web.updates.current_steps import CurrentStep, current_steps
+from provd.web.updates.rollout import renewal_view
+
+GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "ready", "registered")
+"""The filters by state, most urgent first."""
+
+SORTS: Mapping[str, tuple[str, Callable[[View], object]]] = {
+    "": ("Needs attention first", lambda host: (GROUPS.index(group(host)), not host.get("health"))),
+    "name": ("By name", lambda host: 0),
+    "state": ("By state", lambda host: str(host["state"])),
+    "since": ("Longest in state first", lambda host: str(host["state_since"])),
+    "type": ("By type", lambda host: str(host["server_type"])),
+}
+"""Label and sort key of each order. Ties are sorted by name."""
+
+VIEWS = ("tiles", "table")
+
+ON_A_PAGE = 200
+FEW_HOSTS = 8
+"""So many need no search."""
+
+
+@frozen(kw_only=True)
+class NodeTile:
+    """What only the tile of a node has."""
+
+    guests: NodeGuests
+    is_brief: bool
+    updates: str
+    step: CurrentStep | None
+    """Of an operation that the state of the host does not show, like an update."""
+
+
+TileMacro = Callable[[View, str, RunningSystem | None, NodeTile | None], Markup]
+
+
+@frozen(kw_only=True)
+class Choice:
+    """Which hosts to show, and how."""
+
+    show: str = ""
+    """One of `GROUPS`; empty: all."""
+    q: str = ""
+    type: str = ""
+    sort: str = ""
+    view: str = "tiles"
+    page: int = 1
+
+    @classmethod
+    def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "Choice":
+        """Unknown values fall back to defaults."""
+
+        def one_of(name: str, words: Sequence[str], otherwise: str) -> str:
+            return args[name] if args.get(name) in words else otherwise
+
+        view = remembered_view if remembered_view in VIEWS else VIEWS[0]
+        return cls(
+            show=one_of("show", GROUPS, ""),
+            q=args.get("q", "").strip()[:100],
+            type=args.get("type", ""),
+            sort=one_of("sort", tuple(SORTS), ""),
+            view=one_of("view", VIEWS, view),
+            page=max(1, args.get("page", 1, type=int)),
+        )
+
+    def needs_tools(self, hosts: int) -> bool:
+        """Whether search and filters are unfolded."""
+        return hosts > FEW_HOSTS or bool(self.show or self.q or self.type or self.sort)
+
+    def shows(self, host: View) -> bool:
+        return (
+            (not self.show or group(host) == self.show)
+            and (not self.type or host["server_type"] == self.type)
+            and all(word in searchable(host) for word in self.q.lower().split())
+        )
+
+    def address(self, show: str, page: int = 1) -> str:
+        """The URL of the same choice with another group or page."""
+        chosen = asdict(evolve(self, show=show, page=page if page > 1 else 0))
+        return f"/?{urlencode({name: value for name, value in chosen.items() if value})}"
+
+    def of(self, everyone: Sequence[View]) -> list[View]:
+        """The matching hosts in order."""
+        key = cast("Callable[[View], str]", SORTS[self.sort][1])
+        found = [host for host in everyone if self.shows(host)]
+        return sorted(found, key=lambda host: (key(host), natural(str(host["hostname"]))))
+
+
+def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    routes = Blueprint("grid", __name__)
+
+    @routes.get("/")
+    async def show_hosts() -> Response:
+        if request.args.get("cluster") == "new":
+            return Response("", 302, {"Location": "/add?cluster=new"})
+        parts.node_watch.guests.want()
+        choice = Choice.read(request.args, request.cookies.get("view", ""))
+        if wants_fragment():
+            # After an event, all open pages send a request at the same time.
+            moment = int(trio.current_time()), parts.fleet.page_signal.count
+            return respond(parts.store.read_cached(content, choice, g.visitor.role, moment))
+        return respond(render(choice))
+
+    def content(_: Db, choice: Choice, role: str, moment: tuple[int, int]) -> str:
+        return render(choice)
+
+    def render(choice: Choice) -> str:
+        page = pages.open("hosts/hosts.html")
+        everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
+        busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
+        renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
+        queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
+        reports = dict(sorted(parts.node_watch.reports().items(), key=lambda pair: natural(pair[0])))
+        concerns = concerns_of(parts)
+        overview = overview_of(parts, reports, concerns)
+        outlines = [
+            outline(
+                host,
+                attention_of(parts, host, busy.get(host.id)),
+                reports.get(host.hostname),
+                overview.guests.get(host.hostname),
+            )
+            for host in everyone.values()
+        ]
+        groups = [group(host) for host in outlines]
+        named = {choice.type} - {""}
+        found = choice.of(outlines)
+        shown = found[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
+        at_step = parts.store.read_cached(current_steps)
+        nodes = {
+            host.id: NodeTile(
+                guests=guests,
+                is_brief=choice.view == "tiles",
+                updates=overview.update_words[host.hostname],
+                step=at_step.get(host.id) if host.state in SETTLED else None,
+            )
+            for host in everyone.values()
+            if (guests := overview.guests.get(host.hostname)) is not None
+        }
+        return page.knowing({"/updates": overview.updatable}).render(
+            tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
+            overview=overview,
+            renewal=renewal,
+            last_page=-(-len(found) // ON_A_PAGE),
+            paused=[
+                paused_view(parts, one, everyone.get(one.host_id) or parts.fleet.host(one.host_id))
+                for one in busy.values()
+                if one.paused and one.host_id
+            ],
+            machines=questions(parts),
+            counts={name: groups.count(name) for name in GROUPS},
+            choice=choice,
+            sorts={key: label for key, (label, _) in SORTS.items()},
+            type_names=sorted(
+                {*parts.server_types.current, *(host.server_type for host in everyone.values())} | named
+            ),
+            certificates=certificates(parts),
+            existing_node=parts.cluster_access.section.existing_node,
+            takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
+            concerns=concerns,
+            accepted=accepted_views(parts),
+        )
+
+    return routes
+
+
+def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
+    """`erases`: the operation has not erased the host's disk yet, and will. `online`: in the cluster."""
+    return {
+        **operation_view(operation),
+        "state": host.state,
+        "state_since": rfc3339(host.state_since),
+        "erases": parts.sequencer.will_erase(operation),
+        "online": parts.cluster_monitor.has_online(host.hostname),
+    }
+
+
+@lru_cache(maxsize=ROWS_KNOWN)
+def outline(host: Host, attention: str | None, node: NodeReport | None, guests: NodeGuests | None) -> View:
+    """The fields of a host that a choice needs."""
+    return {
+        "id": host.id,
+        "hostname": host.hostname,
+        "mac": str(host.mac),
+        "ip": str(host.ip) if host.ip else None,
+        "server_type": host.server_type,
+        "state": host.state,
+        "state_since": rfc3339(host.state_since),
+        "attention": attention,
+        "guests": " ".join(one.name for one in guests.chips) if guests is not None else "",
+        "health": health_view(node) if node is not None else None,
+    }
+
+
+def tiles(
+    parts: Parts, shown: Sequence[Host], nodes: Mapping[HostId, NodeTile], queued: Collection[HostId]
+) -> list[Markup]:
+    """`queued`: the hosts that wait for their turn in a renewal."""
+    records, notes = parts.store.read(lambda db: (records_of(db, shown), notes_of(db, shown)))
+    at = "" if wants_fragment() else rfc3339(now())
+
+    def of(record: HostRecord) -> Markup:
+        note, system = notes.get(record.host.id, ""), running_system(parts, record.host)
+        if system is not None and system.online and record.host.state is State.REGISTERED:
+            note = note or "Online in the cluster"
+        node = nodes.get(record.host.id)
+        if record.host.id in queued:
+            return _tile_macro(at)({**record.view(parts), "queued": True}, note, system, node)
+        if not at and record.settled_view is not None and parts.node_watch.unsaved is None:
+            return settled_tile(record, note, system, node)
+        return _tile_macro(at)(record.view(parts), note, system, node)
+
+    return [of(record) for record in records]
+
+
+@lru_cache(maxsize=ROWS_KNOWN)
+def settled_tile(
+    record: HostRecord, note: str, system: RunningSystem | None, node: NodeTile | None
+) -> Markup:
+    assert record.settled_view is not None
+    return _tile_macro("")(record.settled_view, note, system, node)
+
+
+@lru_cache(maxsize=2)
+def _tile_macro(at: str) -> TileMacro:
+    """If `at` is empty, the browser adds the durations."""
+    module = environment().get_template("hosts/tile.html").make_module({"now": at})
+    return cast("TileMacro", module.tile)  # type: ignore[attr-defined]
+
+
+def searchable(host: View) -> str:
+    return " ".join(
+        str(host.get(name) or "") for name in ("hostname", "mac", "ip", "server_type", "guests")
+    ).lower()
+
+
+@lru_cache(maxsize=ROWS_KNOWN)
+def natural(text: str) -> list[tuple[bool, int, str]]:
+    """A sort key that puts pve2 before pve10."""
+    words = re.findall(r"[0-9]+|[^0-9]+", text.lower())
+    return [(word.isdigit(), int(word) if word.isdigit() else 0, word) for word in words]

@@ -1,0 +1,200 @@
+"""Inspects a new machine and installs it: the API, and the page *Add to cluster*."""
+
+from collections.abc import Sequence
+from typing import Annotated, TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response, g
+
+from provd.domain.baremetal.inspection import Inspection
+from provd.domain.cluster.untested import Untested
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
+from provd.domain.operations import Operation, Outcome
+from provd.domain.provisioning.root_system import RootSystem, choices
+from provd.provisioning.add.start import InstallRequest
+from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
+from provd.store import activity
+from provd.store.baremetal import inspections
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, operation_view
+from provd.web.provisioning.system_disks import InspectedDiskView, inspected_disk_view
+from provd.web.rendering import Pages
+
+
+@frozen(kw_only=True)
+class DiscoveredRequest:
+    server_type: str | None = None
+    """Default: `default`, or the only one."""
+
+
+class AddressView(TypedDict):
+    cidr: str
+    gateway: str
+    dns: str
+
+
+class RootSystemView(TypedDict):
+    filesystem: str
+    raid: str | None
+    count: int
+    """How many disks it needs."""
+    label: str
+
+
+class SystemProposalView(TypedDict):
+    system: RootSystemView
+    disks: Sequence[str]
+    """The keys of blank disks. Empty: you have to choose."""
+    reason: str
+    """What the other nodes use. Empty: the proposal is the configured file system."""
+
+
+class InstallCheckView(TypedDict):
+    system: RootSystemView | None
+    """None: a check says what is wrong with the request."""
+    checks: Sequence[PreflightCheckView]
+    """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
+    untested: Sequence[Untested]
+    """The parts that need your consent, in `accept_untested` of the request."""
+
+
+class InspectionView(TypedDict):
+    """What the machine has reported, and what provd proposes for its installation."""
+
+    operation_id: OperationId
+    outcome: Outcome | None
+    """None: provd waits for the machine."""
+    hostname: str
+    machine: str
+    """Model, serial number and UUID."""
+    memory_mib: int | None
+    address: AddressView | None
+    """The host's own, else its DHCP lease."""
+    count: int
+    """How many disks the configured file system needs."""
+    disks: Sequence[InspectedDiskView]
+    """`selected` is only a proposal, for the configured file system. Without a choice, it can have data."""
+    systems: Sequence[RootSystemView]
+    """The usual choices for `filesystem` and `raid`."""
+    proposal: SystemProposalView
+    """Like the other nodes. It only applies if you send its values."""
+
+
+def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    routes = Blueprint("inspection", __name__)
+
+    def accepted(operation: Operation) -> Accepted[OperationView]:
+        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+    @routes.post("/api/sightings/<mac>/inspect")
+    @endpoint
+    async def inspect_discovered_machine(mac: Mac, body: DiscoveredRequest) -> Accepted[OperationView]:
+        """Register a discovered machine under a free name, and inspect it."""
+        return accepted(await parts.machine_adder.inspect_discovered(mac, body.server_type, g.actor))
+
+    @routes.post("/api/hosts/<id:host_id>/inspect")
+    @endpoint
+    async def inspect_host(host_id: HostId) -> Accepted[OperationView]:
+        """Let the machine boot the live system, which reports its hardware and disks. Nothing is erased."""
+        return accepted(await parts.machine_adder.inspect(host_id, g.actor))
+
+    @routes.get("/api/hosts/<id:host_id>/inspection")
+    @endpoint
+    async def show_inspection(host_id: HostId) -> InspectionView:
+        """Show what the inspection has found, if it is the last operation of the host."""
+        host = parts.fleet.host(host_id)
+        if (current := parts.store.read(lambda db: inspections.current(db, host_id))) is None:
+            raise NotFound(
+                f"{host.hostname} has no current inspection: run `provd host inspect {host.hostname}`"
+            )
+        return inspection_view(parts, host, *current)
+
+    @routes.post("/api/hosts/<id:host_id>/install")
+    @endpoint
+    async def install_host(
+        host_id: HostId,
+        body: InstallRequest,
+        *,
+        dry_run: Annotated[bool, "Only show the file system and the warnings."] = False,
+    ) -> Accepted[OperationView] | InstallCheckView:
+        """Confirm the inspected machine, erase the selected disks, and install it."""
+        if dry_run:
+            system, checks = await parts.machine_adder.check(host_id, body)
+            return {
+                "system": _system_view(system) if system is not None else None,
+                "checks": [preflight_check_view(one) for one in checks],
+                "untested": untested_parts(checks),
+            }
+        return accepted(await parts.machine_adder.install(host_id, body, g.actor))
+
+    @routes.get("/hosts/<id:host_id>/add")
+    async def show_page(host_id: HostId) -> Response:
+        page = pages.open("hosts/add.html")
+        try:
+            host = parts.fleet.host(host_id)
+        except NotFound as exc:
+            return await pages.missing(exc)
+        current = parts.store.read(lambda db: inspections.current(db, host_id))
+        created = parts.cluster_access.created
+        return page.draw(
+            host=host,
+            operation=current[0] if current else None,
+            inspection=inspection_view(parts, host, *current) if current else None,
+            troubles=parts.store.read(lambda db: activity.troubles(db, current[0].id, 3)) if current else (),
+            has_booted=bool(current and _has_booted(parts, host, current[0])),
+            has_power=bool(parts.power.drivers(host)),
+            untested=list(Untested),
+            joins=parts.cluster_access.joins(host),
+            can_create=not parts.cluster_access.exists
+            and created is None
+            and not parts.server_types.is_standalone(host),
+        )
+
+    return routes
+
+
+def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
+    last = parts.trail.last_of(host.mac)
+    return last is not None and last.at > operation.started_at
+
+
+def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
+    configured = parts.machine_adder.configured_system(host)
+    proposal = parts.machine_adder.proposal(host, inspection)
+    proposed = inspection.candidates(configured.count)
+    return {
+        "operation_id": operation.id,
+        "outcome": operation.outcome,
+        "hostname": host.hostname,
+        "machine": inspection.machine.described if inspection.machine is not None else "",
+        "memory_mib": inspection.memory_mib,
+        "address": _address_view(host.options.address or inspection.lease),
+        "count": configured.count,
+        "disks": [
+            inspected_disk_view(disk, inspection.key(disk), selected=disk in proposed)
+            for disk in inspection.disks
+        ],
+        "systems": [_system_view(one) for one in choices(configured, inspection)],
+        "proposal": {
+            "system": _system_view(proposal.system),
+            "disks": [inspection.key(disk) for disk in proposal.disks],
+            "reason": proposal.reason,
+        },
+    }
+
+
+def _system_view(system: RootSystem) -> RootSystemView:
+    return {
+        "filesystem": system.filesystem,
+        "raid": system.raid,
+        "count": system.count,
+        "label": system.label,
+    }
+
+
+def _address_view(address: StaticAddress | None) -> AddressView | None:
+    if address is None:
+        return None
+    return {"cidr": str(address.cidr), "gateway": str(address.gateway), "dns": str(address.dns)}

@@ -1,0 +1,263 @@
+"""The steps of a machine from power-on to its new system, for the host's page and the API.
+
+Also the packet capture of the machine. Nothing here is secret: everyone on the LAN can see
+the same packets.
+"""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import Annotated, Literal, TypedDict
+
+from attrs import evolve
+from quart import Blueprint, Response
+
+from provd.baremetal.images.downloads import Progress
+from provd.baremetal.pxe.boot_progress import ORDER, BootTrail, Heard, Missing, PresentBoot, Station
+from provd.baremetal.pxe.capture import PacketRecorder
+from provd.domain.baremetal.machine_contacts import Hop
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Host, HostId, Mac
+from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
+from provd.domain.operations import Outcome
+from provd.provisioning.progress.last_attempt import PLACE, Attempt, Goal, Stop, last_attempt
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+from provd.web.http.endpoints import Media, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+
+CAPTURE = "application/vnd.tcpdump.pcap"
+"""The IANA media type of a pcap file."""
+
+TITLES: Mapping[Stop, str] = {
+    Hop.DISCOVER: "DHCP",
+    Hop.BOOT_SERVER: "port 4011",
+    Hop.SHIM: "shim and GRUB",
+    Hop.LOADER: "iPXE loaded",
+    Hop.IPXE: "iPXE started",
+    Hop.SCRIPT: "script",
+    Hop.KERNEL: "kernel",
+    Hop.LIVE_SYSTEM: "live system",
+    Hop.INITRD: "initrd and ISO",
+    Hop.ANSWER: "answer",
+    Hop.FIRST_BOOT_SCRIPT: "first-boot script",
+    Hop.REPORT: "installed",
+    Hop.PHONE_HOME: "call home",
+    Goal.JOIN: "joining",
+    Goal.READY: "ready",
+}
+
+AFTER_ANSWER: tuple[Stop, ...] = (Hop.REPORT, Hop.PHONE_HOME, Goal.READY)
+"""The steps after the answer file. A host that joins a cluster has one more."""
+
+SAME_STEP = timedelta(seconds=5)
+"""A step is logged a moment after it was seen."""
+
+
+Place = Literal["done", "here", "expected", "missing", "ahead"]
+
+
+class StationView(TypedDict):
+    """A step from power-on to the new system."""
+
+    hop: Hop | Goal
+    title: str
+    place: Place
+    """`expected` is the next step, and `missing` the one that did not happen."""
+    at: Time | None
+    times: int
+    message: str
+    expected_by: Time | None
+
+
+class MissingView(TypedDict):
+    message: str
+    at: Time
+
+
+class ContactView(TypedDict):
+    at: Time
+    hop: Hop
+    message: str
+    address: str | None
+
+
+class TrailView(TypedDict):
+    host_id: HostId
+    mac: str
+    operation: OperationView | None
+    stations: Sequence[StationView]
+    missing: MissingView | None
+    """The step that did not happen, and its usual causes."""
+    last: ContactView | None
+    contacts: Sequence[ContactView]
+    packets: int
+    """The number of packets in its capture."""
+
+
+class ProgressView(TypedDict):
+    """The progress of a download."""
+
+    host_id: HostId
+    name: str
+    sent: int
+    total: int
+    rate: int
+    eta: int | None
+    """Seconds. null while nothing moves."""
+
+
+def blueprint(fleet: Fleet, trail: BootTrail, recorder: PacketRecorder) -> Blueprint:
+    trails = Blueprint("trail", __name__, url_prefix="/api")
+
+    @trails.get("/hosts/<id:host_id>/trail")
+    @endpoint
+    async def show_trail(host_id: HostId) -> TrailView:
+        """Show the steps of a host's last network boot."""
+        host = fleet.host(host_id)
+        attempt = fleet.store.read(lambda db: last_attempt(db, host.id))
+        return trail_view(host, trail, recorder, attempt)
+
+    @trails.get("/hosts/<id:host_id>/packets.pcap")
+    @endpoint
+    async def download_host_packets(host_id: HostId) -> Annotated[Response, Media(CAPTURE)]:
+        """Download the last packets of a host."""
+        host = fleet.host(host_id)
+        return _capture(recorder, host.mac, host.hostname)
+
+    @trails.get("/sightings/<mac>/packets.pcap")
+    @endpoint
+    async def download_sighting_packets(mac: Mac) -> Annotated[Response, Media(CAPTURE)]:
+        """Download the last packets of a discovered machine."""
+        return _capture(recorder, mac, str(mac).replace(":", "-"))
+
+    return trails
+
+
+def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: Attempt | None) -> TrailView:
+    """`attempt`: the last rebuild."""
+    last, boot = trail.last_of(host.mac), trail.boot_of(host.mac)
+    if last is not None and host.state is State.PXE_READY and last.at < host.state_since:
+        boot = None  # from before the rebuild
+    installs = BOOTS[host.state] is Boots.INSTALLER
+    missing = boot.missing if boot is not None and installs else None
+    if attempt is None or (installs and boot is not None):
+        found = stations(boot, trail.expected_hops if installs else ())
+        found += [station(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
+    else:
+        found = stations_of_attempt(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
+    return {
+        "host_id": host.id,
+        "mac": str(host.mac),
+        "operation": operation_view(attempt.operation) if attempt is not None else None,
+        "stations": found,
+        "missing": {"message": missing.message, "at": rfc3339(missing.at)} if missing else None,
+        "last": contact_view(last) if last is not None else None,
+        "contacts": [contact_view(heard) for heard in trail.trail_of(host.mac)],
+        "packets": recorder.count(host.mac),
+    }
+
+
+def stations_of_attempt(
+    attempt: Attempt, boot: PresentBoot | None, expected: tuple[Hop, ...], *, waits: bool
+) -> list[StationView]:
+    """All steps of an attempt, from its log. `boot` may know how often a step was repeated.
+
+    `waits`: the operation has not changed its host's state, so no step is expected yet.
+    """
+    operation, heard = attempt.operation, boot.stations if boot is not None else {}
+    found = []
+    for stop in sorted(attempt.passed, key=PLACE.__getitem__):
+        here = operation.active and PLACE[stop] == attempt.reached
+        counted = _counted(attempt.passed[stop], heard.get(stop) if isinstance(stop, Hop) else None)
+        found.append(station(stop, "here" if here else "done", counted))
+    if operation.outcome is Outcome.DONE:
+        return found
+    ahead = [stop for stop in (*expected, *AFTER_ANSWER) if PLACE[stop] > attempt.reached]
+    following: Place = "missing" if not operation.active else "ahead" if waits else "expected"
+    for stop in ahead:
+        first = stop is ahead[0]
+        found.append(
+            station(stop, following if first else "ahead", message=operation.detail if first else "")
+        )
+    return found
+
+
+def _counted(logged: Station, seen: Station | None) -> Station:
+    """The log omits quick repetitions. The trail counts them, if it is of the same boot."""
+    if seen is None or seen.first - logged.last > SAME_STEP or logged.first - seen.last > SAME_STEP:
+        return logged
+    return evolve(logged, first=seen.first, last=seen.last, times=max(logged.times, seen.times))
+
+
+def stations(boot: PresentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
+    """The steps of `boot`, and those of `expected` that follow."""
+    passed = boot.stations if boot is not None else {}
+    reached = ORDER[boot.latest] if boot is not None else -1
+    ahead = [hop for hop in expected if ORDER[hop] > reached and hop not in passed]
+    watch, missing = (boot.watch, boot.missing) if boot is not None else (None, None)
+    awaited = watch.expectation.next if watch else missing.next if missing else ()
+    following = next((hop for hop in ahead if hop in awaited), None)
+    found: list[StationView] = []
+    for hop in Hop:
+        if hop in passed:
+            here = boot is not None and boot.latest is hop
+            found.append(station(hop, "here" if here else "done", passed[hop]))
+        elif hop in ahead:
+            place: Place = "ahead" if hop is not following else "expected" if watch else "missing"
+            due_at = watch.due_at if watch and place == "expected" else None
+            found.append(station(hop, place, message=_why(place, missing), due_at=due_at))
+    return found
+
+
+def station(
+    stop: Stop,
+    place: Place,
+    passed: Station | None = None,
+    *,
+    message: str = "",
+    due_at: datetime | None = None,
+) -> StationView:
+    """`place`: `done`, `here`, `expected` (next, by `expected_by` if that is known), `missing`, `ahead`."""
+    return {
+        "hop": stop,
+        "title": TITLES[stop],
+        "place": place,
+        "at": rfc3339(passed.last) if passed else None,
+        "times": passed.times if passed else 0,
+        "message": passed.message if passed else message,
+        "expected_by": rfc3339(due_at) if due_at else None,
+    }
+
+
+def _why(place: Place, missing: Missing | None) -> str:
+    return missing.message if missing is not None and place == "missing" else ""
+
+
+def contact_view(heard: Heard) -> ContactView:
+    return {
+        "at": rfc3339(heard.at),
+        "hop": heard.contact.hop,
+        "message": heard.contact.message,
+        "address": heard.contact.address or None,
+    }
+
+
+def progress_view(progress: Progress) -> ProgressView:
+    left = progress.seconds_left
+    return {
+        "host_id": progress.host_id,
+        "name": progress.name,
+        "sent": progress.sent,
+        "total": progress.total,
+        "rate": round(progress.rate),
+        "eta": round(left) if left is not None else None,
+    }
+
+
+def _capture(recorder: PacketRecorder, mac: Mac, name: str) -> Response:
+    if not recorder.count(mac):
+        raise NotFound(f"no packets of {name} are on record since provd started")
+    response = Response(recorder.pcap(mac), content_type=CAPTURE)
+    file_name = f"{name}-{now():%Y%m%dT%H%M%SZ}.pcap"
+    response.headers["Content-Disposition"] = f'attachment; filename="{file_name}"'
+    return response

@@ -1,0 +1,33 @@
+"""The installer's progress and log, for the operation's page and the API."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from provd.baremetal.installer.log import parse_log
+from provd.domain.operations import Operation
+from provd.store.baremetal import installer_logs
+from provd.store.database import Store
+
+
+class InstallerFileView(TypedDict):
+    name: str
+    text: str
+    """Shortened, without password hash and tokens."""
+
+
+class InstallerLogView(TypedDict):
+    percent: int | None
+    step: str
+    error: str
+    files: Sequence[InstallerFileView]
+    """Empty if the machine has sent no log."""
+
+
+def installer_log_view(store: Store, operation: Operation) -> InstallerLogView:
+    log = parse_log(store.read(lambda db: installer_logs.of(db, operation.id)))
+    return {
+        "percent": log.percent,
+        "step": log.step,
+        "error": log.error,
+        "files": [{"name": name, "text": text} for name, text in log.files.items()],
+    }

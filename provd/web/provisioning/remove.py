@@ -1,0 +1,140 @@
+"""Checks the removal of a host from the cluster, before an operator confirms it."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response
+
+from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Guests, Kind
+from provd.domain.text.secrets import Secret
+from provd.provisioning.wipe.disks import check_can_go
+from provd.store import operations, unfinished_steps
+from provd.store.cluster import maintenance
+from provd.store.guests import guest_orders
+from provd.store.host_os import config_backup
+from provd.store.recovery import failback
+from provd.web.daemon_parts import Parts
+from provd.web.host_os.config_backup import snapshots_view
+from provd.web.hosts.host_views import check_password
+from provd.web.http.endpoints import endpoint
+from provd.web.rendering import fragment, wants_fragment
+
+
+@frozen(kw_only=True)
+class RemovalCheckRequest:
+    cluster_password: Secret | None = None
+    wipe: bool = False
+    """Its disks are to be erased too."""
+    keep: bool = False
+    """Check a removal from provd only, as with `cluster=keep`."""
+
+
+class RemovalView(TypedDict):
+    hostname: str
+    problem: str | None
+    """Why it cannot be removed now."""
+    member: bool
+    """The cluster lists it."""
+    moved_guests: Sequence[str]
+    """They move to other nodes first."""
+    lost_guests: Sequence[str]
+    """They stay on a node that is offline."""
+    remaining: Sequence[str]
+    """The other nodes."""
+    spare_votes: int | None
+    """How many votes these can lose afterwards."""
+    steps: Sequence[str]
+    forgets: Sequence[str]
+    """What provd deletes or no longer looks after, as sentences."""
+    ends_replacement: bool
+    """It does not run in the cluster, and provd deletes the saved settings that its replacement needs."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("removal", __name__)
+
+    @routes.post("/api/hosts/<id:host_id>/removal-check")
+    @endpoint
+    async def check_removal(host_id: HostId, body: RemovalCheckRequest) -> RemovalView | Response:
+        """Check what removing a host would do. Changes nothing."""
+        await check_password(parts, host_id, body.cluster_password)
+        view = await removal_view(parts, host_id, body)
+        if wants_fragment():
+            return fragment("hosts/host/removal.html", removal=view, wipe=body.wipe)
+        return view
+
+    return routes
+
+
+def forgets(parts: Parts, host: Host) -> list[str]:
+    saved, read, name = snapshots_view(parts, host), parts.store.read, host.hostname
+    sentences = []
+    if saved["snapshots"]:
+        sentences.append("provd deletes its saved settings, which a replacement needs.")
+    if saved["archives"]:
+        sentences.append(
+            "provd deletes the archives of its rebuilds, which may have the only copy of files of the old "
+            f"system: see `provd host files {name}`."
+        )
+    if read(lambda db: maintenance.is_on(db, host.id)):
+        sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
+    if left := read(lambda db: unfinished_steps.of(db, host.id)):
+        sentences.append(f"provd forgets its unfinished steps: {' '.join(one.message for one in left)}")
+    if waiting := ", ".join(str(one.vmid) for one in read(lambda db: guest_orders.of(db, host.id))):
+        sentences.append(f"provd forgets that these guests need attention: {waiting}.")
+    if host.id in read(failback.hosts):
+        sentences.append(
+            "provd forgets its rescued guests, and no longer protects their old volumes on its disks."
+        )
+    return sentences
+
+
+def ends_replacement(parts: Parts, host: Host) -> bool:
+    """A member that provd has not seen online may be dead."""
+    has_snapshot = parts.store.read(lambda db: config_backup.latest(db, host.id)) is not None
+    return has_snapshot and not parts.cluster_monitor.has_online(host.hostname)
+
+
+async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
+    host = parts.fleet.host(host_id)
+    view = RemovalView(
+        hostname=host.hostname,
+        problem=None,
+        member=False,
+        moved_guests=[],
+        lost_guests=[],
+        remaining=[],
+        spare_votes=None,
+        steps=[],
+        forgets=forgets(parts, host),
+        ends_replacement=ends_replacement(parts, host),
+    )
+    if request.keep:
+        busy = parts.store.read(lambda db: operations.busy(db, host))
+        return {**view, "problem": busy, "member": await parts.decommission_starter.is_member(host)}
+    try:
+        check_can_go(host, parts.protection)
+        options, survey = await parts.decommission_starter.check(
+            host, request.cluster_password, wipe=request.wipe
+        )
+    except (Conflict, ClusterFailed) as exc:
+        return {**view, "problem": f"{str(exc).removesuffix('.')}."}
+    view["steps"] = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
+    member = options.member
+    if member is None or survey is None or survey.cluster is None:
+        return view
+    guests = [one.label for one in survey.guests or () if one.node == member.name]
+    if survey.guests is None:
+        guests = ["All guests that provd could not read"]
+    rest, moves = survey.cluster.without_node(member.name), options.guests is not Guests.STAY
+    return {
+        **view,
+        "member": True,
+        "moved_guests": guests if moves else [],
+        "lost_guests": [] if moves else guests,
+        "remaining": sorted(node.name for node in rest.nodes),
+        "spare_votes": rest.spare_votes(),
+    }

@@ -1,0 +1,166 @@
+"""The API for test installations."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from quart import Blueprint, Response, g, redirect, request
+from werkzeug.wrappers import Response as Redirect
+
+from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.errors import Conflict
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Outcome
+from provd.domain.provisioning.selftest import SelftestRecord
+from provd.provisioning.selftest.checks import CheckedSelftest, SelftestRequest
+from provd.provisioning.selftest.machines import fate_of
+from provd.store import operations
+from provd.store.baremetal import selftests
+from provd.store.database import Db
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, Limit, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+from provd.web.updates.api import DryRun
+
+SHOWN = 5
+
+
+class ChoiceView(TypedDict):
+    """The fields of a request for exactly this test."""
+
+    like: str
+    node: str
+    storage: str
+    bridge: str
+    vlan: int | None
+
+
+class SelftestCheckView(TypedDict):
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    summary: str
+    """What the test would do. Empty if it is blocked."""
+    choice: ChoiceView | None
+    checks: Sequence[CheckView]
+
+
+class SelftestView(TypedDict):
+    operation_id: OperationId
+    outcome: Outcome | None
+    started_at: Time
+    image: str
+    like: str
+    firmware: str
+    layout: str
+    node: str
+    vmid: int
+    mac: str
+    proven: Sequence[str]
+    """Empty unless the installation has passed."""
+    unproven: Sequence[str]
+    machine_exists: bool
+    keep_until: Time | None
+    machine: str
+    """What has become of it, for people."""
+
+
+class SelftestList(TypedDict):
+    selftests: Sequence[SelftestView]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("selftests", __name__, url_prefix="/api")
+    read, starter = parts.store.read, parts.selftest_starter
+
+    @api.get("/selftests")
+    @endpoint
+    async def list_selftests(*, limit: Limit = SHOWN) -> SelftestList:
+        """List the latest test installations, and all whose machine exists."""
+        return {"selftests": read(lambda db: selftest_views(db, limit))}
+
+    @api.post("/selftests")
+    @endpoint
+    async def start_selftest(
+        body: SelftestRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | SelftestCheckView | Response:
+        """Install a throwaway virtual machine on a node as if it were a host, and destroy it.
+
+        A test that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            operation = await starter.start(body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        view = _check_view(await starter.checks.check(body))
+        return fragment("operations/selftest-checks.html", checked=view) if wants_fragment() else view
+
+    @api.get("/selftests/<id:operation_id>")
+    @endpoint
+    async def show_selftest(operation_id: OperationId) -> SelftestView:
+        """Show what a test installation has proven, and what has become of its machine."""
+        return read(lambda db: selftest_view(db, selftests.get(db, operation_id)))
+
+    @api.delete("/selftests/<id:operation_id>/machine")
+    @endpoint
+    async def destroy_selftest_machine(operation_id: OperationId) -> SelftestView:
+        """Destroy the machine that a failed test has kept."""
+        record = await parts.selftest_machines.destroy_now(operation_id)
+        return read(lambda db: selftest_view(db, record))
+
+    @api.before_app_request
+    async def keep_test_machines_apart() -> Redirect | None:
+        """Operators can read the host of a test machine, but only its operation changes it."""
+        host_id = (request.view_args or {}).get("host_id")
+        if host_id is None or "visitor" not in g:
+            return None
+        operation_id = read(lambda db: selftests.running_on(db, HostId(host_id)))
+        if operation_id is None:
+            return None
+        if request.method not in ("GET", "HEAD"):
+            raise Conflict(f"this is the machine of test installation {operation_id}, which you can cancel")
+        return None if request.path.startswith("/api/") else redirect(f"/ops/{operation_id}")
+
+    return api
+
+
+def selftest_views(db: Db, limit: int = SHOWN) -> list[SelftestView]:
+    return [selftest_view(db, record) for record in selftests.latest(db, limit)]
+
+
+def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
+    test, proof, operation = record.test, record.proof, operations.get(db, record.operation_id)
+    return {
+        "operation_id": operation.id,
+        "outcome": operation.outcome,
+        "started_at": rfc3339(operation.started_at),
+        "image": test.image,
+        "like": test.model.name,
+        "firmware": test.model.firmware,
+        "layout": test.model.layout,
+        "node": test.place.node,
+        "vmid": test.vm.vmid,
+        "mac": str(test.vm.mac),
+        "proven": proof.proven if proof else (),
+        "unproven": proof.unproven if proof else (),
+        "machine_exists": not record.is_gone,
+        "keep_until": rfc3339(record.keep_until) if record.keep_until else None,
+        "machine": fate_of(record),
+    }
+
+
+def _check_view(checked: CheckedSelftest) -> SelftestCheckView:
+    checks = checks_view(checked.checks)
+    if checked.order is None:
+        return {"verdict": Result.BLOCKED, "summary": "", "choice": None, "checks": checks}
+    model, place = checked.order.test.model, checked.order.test.place
+    return {
+        "verdict": checks[0]["result"],
+        "summary": checked.summary,
+        "choice": {
+            "like": model.name,
+            "node": place.node,
+            "storage": place.storage,
+            "bridge": place.bridge,
+            "vlan": place.vlan,
+        },
+        "checks": checks,
+    }

@@ -1,0 +1,80 @@
+"""What the page of a node says about its death: what it would cost, or what to do now. It asks no node."""
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.domain.health import Contact
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind, Operation
+from provd.domain.recovery.forecast import words
+from provd.domain.recovery.forecast.gaps import risk_of
+from provd.domain.recovery.forecast.result import NodeForecast, Severity
+from provd.domain.text.wording import counted
+from provd.store.database import now
+from provd.web.daemon_parts import Parts
+from provd.web.recovery.dead_node_rows import Row, stored_rows
+
+
+@frozen(kw_only=True)
+class Outage:
+    since: datetime | None
+    is_confirmed: bool
+    """Another node says that it is offline. Otherwise none answers, and its guests may still run."""
+    is_only_node: bool
+    lacks_quorum: bool
+    warning: str
+    """Why it must not be started now."""
+    down: int
+    rows: Sequence[Row]
+    forecast_at: datetime | None
+
+    @property
+    def is_rescued(self) -> bool:
+        """All its guests are on other nodes, and those need no lower votes."""
+        return self.is_confirmed and bool(self.rows) and not self.down and not self.lacks_quorum
+
+    @property
+    def guest_words(self) -> str:
+        if not self.down:
+            return "Its guests are on other nodes." if self.rows else ""
+        verb = "may be" if not self.is_confirmed else "is" if self.down == 1 else "are"
+        return f"{counted(self.down, 'guest')} {verb} down."
+
+
+@frozen
+class Cost:
+    headline: str
+    risk: Severity | None
+
+
+def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | None:
+    """None: the node may well run, or a maintenance or an operation explains that it is away."""
+    reports = parts.node_watch.reports()
+    report = reports.get(host.hostname)
+    if report is None or not report.health.is_trouble or (running and running.kind is not Kind.GUESTS):
+        return None
+    reading = report.reading
+    if reading.contact not in (Contact.OFFLINE, Contact.SILENT):
+        return None
+    forecast, is_confirmed = _forecast(parts, host), reading.contact is Contact.OFFLINE
+    return Outage(
+        since=report.health.since,
+        is_confirmed=is_confirmed,
+        is_only_node=not is_confirmed and len(reports) == 1,
+        lacks_quorum=is_confirmed and not reading.quorate,
+        warning=report.warning,
+        down=sum(one.is_down for one in reading.guests),
+        rows=stored_rows(reading.guests, forecast, now()),
+        forecast_at=forecast.at if forecast is not None and forecast.scenarios else None,
+    )
+
+
+def cost_of(parts: Parts, host: Host) -> Cost | None:
+    forecast = _forecast(parts, host)
+    return Cost(words.headline(forecast), risk_of(forecast)) if forecast is not None else None
+
+
+def _forecast(parts: Parts, host: Host) -> NodeForecast | None:
+    return next((one for one in parts.forecasts.current() if one.node.lower() == host.hostname), None)

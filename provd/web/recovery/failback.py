@@ -1,0 +1,202 @@
+"""The return of rescued guests, and the choice between two copies of a volume."""
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Annotated, TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response, g
+
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind, OperationOptions
+from provd.domain.recovery.failback import ReturnOrders, Spare
+from provd.domain.text.wording import guest_label, listed
+from provd.recovery.failback import record
+from provd.recovery.failback.collect import Look, look_at
+from provd.recovery.failback.operation import resolved
+from provd.recovery.failback.plan import Planner, Trip
+from provd.store import operations
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.recovery import failback
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+
+
+class ReturningGuestView(TypedDict):
+    vmid: int
+    name: str
+    node: str | None
+    """Where it is now."""
+    can_return: bool
+    restarts: bool
+    clients: Sequence[int]
+    """These guests use its storage, and are off during its restart."""
+    attaches: Sequence[str]
+    """The keys that it gets back, like `usb0`."""
+    lacks: Sequence[str]
+    """A sentence for each thing that it does not get back."""
+    message: str
+
+
+class OldVolumeView(TypedDict):
+    volume: str
+    vmid: int
+    name: str
+    key: str
+    used_until: Time
+    """The time of the rescue."""
+    in_use: str | None
+    """The volume that the guest has in its place."""
+    in_use_from: Time | None
+    """The time of the backup or replica with which that one has begun."""
+    can_use: bool
+    message: str
+
+
+class ReturnView(TypedDict):
+    guests: Sequence[ReturningGuestView]
+    volumes: Sequence[OldVolumeView]
+
+
+@frozen(kw_only=True)
+class OldVolumes:
+    volumes: tuple[str, ...]
+    """The ID of a guest means all its old volumes."""
+
+
+def online_nodes(parts: Parts) -> set[str]:
+    """At the last check of the cluster, in lower case."""
+    last = parts.cluster_monitor.last
+    cluster = last.survey.cluster if last is not None and last.survey is not None else None
+    return {one.name.lower() for one in cluster.nodes if one.online} if cluster is not None else set()
+
+
+def return_card(parts: Parts, host: Host) -> dict[str, object]:
+    """Empty: the page of the host offers no return."""
+    read = parts.store.read
+    if host.id not in parts.store.read_cached(failback.hosts) or host.hostname not in online_nodes(parts):
+        return {}
+    guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
+    names = listed([guest_label(one.vmid, one.name) for one in guests.values()])
+    return {"guests": len(guests), "names": names, "volumes": len(spares)}
+
+
+async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
+    read, admin = parts.store.read, parts.replace_starter.reader.old_system.admin
+    if host.id not in read(failback.hosts):
+        return {"guests": [], "volumes": []}
+
+    def require_idle(db: Db) -> None:
+        if busy := operations.busy(db, host):
+            raise Conflict(busy)
+
+    def save(change: Change) -> None:
+        require_idle(change.db)  # A return that has begun meanwhile renames volumes.
+        record.save_look(change.db, host.id, look)
+
+    guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
+    try:
+        read(require_idle)
+        look = await look_at(admin, host, [*guests.values(), *(one.guest for one in spares)])
+    except Conflict as exc:
+        if recorded := [one.volume.name for one in read(lambda db: failback.old_volumes(db, host.id))]:
+            note = f"provd has recorded these old volumes on it: {listed(recorded, 20)}"
+            raise Conflict(f"{str(exc).removesuffix('.')}. {note}") from exc
+        raise
+    await parts.fleet.change(save)
+    planner = read(lambda db: record.planner_for(db, host.id, look, admin, parts.protection))
+    names = {one.volume.name for one in read(lambda db: failback.spares(db, host.id))}
+    old = read(lambda db: failback.old_volumes(db, host.id))
+    return {
+        "guests": [_guest_view(one) for one in await planner.trips([guests[vmid] for vmid in vmids])],
+        "volumes": [_volume_view(one, planner, is_spare=one.volume.name in names) for one in old],
+    }
+
+
+def _guest_view(trip: Trip) -> ReturningGuestView:
+    return {
+        "vmid": trip.guest.vmid,
+        "name": trip.guest.name,
+        "node": trip.stored.node if trip.stored else None,
+        "can_return": not trip.obstacle,
+        "restarts": trip.restarts,
+        "clients": trip.clients,
+        "attaches": trip.belongings.returned,
+        "lacks": trip.belongings.lacks,
+        "message": trip.message,
+    }
+
+
+def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolumeView:
+    guest, old, look = spare.guest, spare.volume, planner.look
+    stored = look.stored(guest)
+    in_use = next((one.name for one in (stored.disks if stored else ()) if one.key == old.key), None)
+    can_use = (
+        is_spare and stored is not None and stored.node == look.home.node and bool(look.home.has(old.name))
+    )
+    message = _comparison(spare, look, in_use)
+    if can_use and (clients := ", ".join(map(str, planner.clients(guest.vmid)))):
+        message += f" A change also restarts the guests that use its storage: {clients}."
+    if is_spare and stored is not None and stored.node != look.home.node:
+        message += f" To use the old one, first migrate the guest to {look.home.node}."
+    return {
+        "volume": old.name,
+        "vmid": guest.vmid,
+        "name": guest.name,
+        "key": old.key,
+        "used_until": rfc3339(guest.at),
+        "in_use": in_use,
+        "in_use_from": rfc3339(guest.data_at) if in_use and guest.data_at else None,
+        "can_use": can_use,
+        "message": message,
+    }
+
+
+def _comparison(spare: Spare, look: Look, in_use: str | None) -> str:
+    guest, stored = spare.guest, look.stored(spare.guest)
+    state = "was created or changed after" if spare.volume.is_newer else "has the data from before"
+    old = f"{spare.volume.name} on {look.home.node} {state} the rescue of {guest.at:%F %R} UTC."
+    if not look.home.has(spare.volume.name):
+        old += " Its storage does not answer, so it may be gone."
+    if stored is None or in_use is None:
+        return f"{old} The guest {'has nothing in its place' if stored else 'no longer exists'}."
+    since = (
+        f": the copy of {guest.data_at:%F %R} UTC, with all changes since the rescue" if guest.data_at else ""
+    )
+    return f"{old} The guest uses {in_use} on {stored.node}{since}."
+
+
+def add_routes(api: Blueprint, parts: Parts) -> None:
+    @api.post("/hosts/<id:host_id>/return")
+    @endpoint
+    async def return_rescued_guests(
+        host_id: HostId, body: ReturnOrders, *, dry_run: Annotated[bool, "Only show the plan."] = False
+    ) -> Accepted[OperationView] | ReturnView | Response:
+        """Return the rescued guests of a node, with what they had to leave. This can restart them."""
+        if not dry_run:
+            options = OperationOptions(return_orders=body)
+            operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        host = parts.fleet.host(host_id)
+        view = await _plan(parts, host, parts.store.read(lambda db: resolved(db, host, body)).guests)
+        return (
+            fragment("hosts/host/return-form.html", plan=view, name=host.hostname)
+            if wants_fragment()
+            else view
+        )
+
+    @api.delete("/hosts/<id:host_id>/return/<id:vmid>")
+    @endpoint
+    async def let_rescued_guest_stay(host_id: HostId, vmid: int) -> None:
+        """Let a rescued guest stay as it is. Changes nothing in the cluster."""
+        await parts.fleet.change(partial(record.let_stay, host_id=host_id, vmid=vmid, by=g.actor))
+
+    @api.post("/hosts/<id:host_id>/return/give-up")
+    @endpoint
+    async def give_up_old_volumes(host_id: HostId, body: OldVolumes) -> None:
+        """No longer protect or attach these old volumes of rescued guests. This deletes nothing."""
+        await parts.fleet.change(partial(record.give_up, host_id=host_id, words=body.volumes, by=g.actor))

@@ -1,0 +1,115 @@
+"""The guests of a dead member that still need something, and the actions for them."""
+
+from collections.abc import Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, g
+
+from provd.cluster.guests.task_list import TaskList
+from provd.domain.guests.guest_orders import GuestAction, GuestOrders, GuestTask
+from provd.domain.guests.recovery_options import Fate
+from provd.domain.hosts import Host, HostId
+from provd.store import operations
+from provd.store.guests import guest_orders
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+
+
+class GuestTaskView(TypedDict):
+    vmid: int
+    name: str
+    node: str
+    """The node that has its configuration."""
+    template: bool
+    fate: Fate
+    message: str
+    checked_at: Time
+    actions: Sequence[GuestAction]
+    backup: str | None
+    """What `restore` would restore."""
+    backup_lacks: Sequence[str]
+    replica: str | None
+    """The node on which `replica` would start it."""
+    replica_lacks: Sequence[str]
+    came_without: Sequence[str]
+    """These volumes are empty or detached, because the copy from which it came back lacked them."""
+    needs_word: bool
+    """`replica` needs `old_system_is_off`, unless a power driver reports that."""
+
+
+class GuestTaskList(TypedDict):
+    guests: Sequence[GuestTaskView]
+    offline: bool
+    """The host is an offline node, so a check adds its guests."""
+    busy: str | None
+    """Why no action is possible now."""
+
+
+def guest_tasks_view(parts: Parts, host: Host) -> GuestTaskList:
+    return {
+        "guests": [_task_view(one) for one in parts.store.read(lambda db: guest_orders.of(db, host.id))],
+        "offline": is_offline_member(parts, host),
+        "busy": parts.store.read(lambda db: operations.busy(db, host)),
+    }
+
+
+def _task_view(task: GuestTask) -> GuestTaskView:
+    found = task.finding
+    return {
+        "vmid": task.vmid,
+        "name": found.name,
+        "node": found.node,
+        "template": found.is_template,
+        "fate": found.fate,
+        "message": found.message,
+        "checked_at": rfc3339(task.checked_at),
+        "actions": found.actions,
+        "backup": found.backup or None,
+        "backup_lacks": found.backup_lacks,
+        "replica": found.replica or None,
+        "replica_lacks": found.replica_lacks,
+        "came_without": task.came_without,
+        "needs_word": bool(found.replica) and not found.is_node_online,
+    }
+
+
+def is_offline_member(parts: Parts, host: Host) -> bool:
+    """At the last check of the cluster."""
+    last = parts.cluster_monitor.last
+    cluster = last.survey.cluster if last is not None and last.survey is not None else None
+    member = cluster.node(host.hostname) if cluster is not None else None
+    return member is not None and not member.online
+
+
+def add_routes(api: Blueprint, parts: Parts) -> None:
+    def tasks() -> TaskList:
+        return TaskList(parts.fleet, parts.replace_starter.reader.old_system)
+
+    @api.get("/hosts/<id:host_id>/guests")
+    @endpoint
+    async def list_guest_tasks(host_id: HostId) -> GuestTaskList:
+        """List the guests of a dead or replaced node that need attention, as of their last check."""
+        return guest_tasks_view(parts, parts.fleet.host(host_id))
+
+    @api.post("/hosts/<id:host_id>/guests/check")
+    @endpoint
+    async def check_guest_tasks(
+        host_id: HostId, *, listed_only: Annotated[bool, "Add no guests of an offline node."] = False
+    ) -> GuestTaskList:
+        """Look at the cluster again. Guests that run or were deleted leave the list."""
+        await tasks().refresh(host_id, adds=not listed_only)
+        return guest_tasks_view(parts, parts.fleet.host(host_id))
+
+    @api.post("/hosts/<id:host_id>/guests")
+    @endpoint
+    async def recover_guests(host_id: HostId, body: GuestOrders) -> Accepted[OperationView]:
+        """Start guests on the list, restore them from their backups, or start them from their replicas."""
+        operation = await parts.rescues.order(host_id, body, g.actor)
+        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+    @api.delete("/hosts/<id:host_id>/guests/<id:vmid>")
+    @endpoint
+    async def dismiss_guest_task(host_id: HostId, vmid: int) -> None:
+        """Take a guest off the list. Changes nothing in the cluster."""
+        await tasks().dismiss(host_id, vmid, g.actor)

@@ -1,0 +1,109 @@
+"""The API for moving a running node to a new disk or machine."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind
+from provd.domain.recovery.move import next_steps, prepare_again, way_back
+from provd.provisioning.preflight.view import ForecastView, forecast_view
+from provd.recovery.move.start import MoveRequest
+from provd.store.cluster import maintenance
+from provd.store.recovery import move as moves
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+from provd.web.updates.api import DryRun
+
+
+class MoveCheckView(TypedDict):
+    host_id: HostId
+    hostname: str
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    message: str
+    checks: Sequence[CheckView]
+    forecast: ForecastView | None
+    """What it lists as lost stays on the old disk."""
+    way_back: str
+    """For people: until when, and how, you can go back to the old disk."""
+
+
+class MoveView(TypedDict):
+    off_at: Time | None
+    """When provd switched the node off. null: no move is prepared."""
+    can_go_back: bool
+    """No replacement has begun."""
+    has_run_again: bool
+    """Its guests may have newer data than their backups."""
+    next_steps: Sequence[str]
+    """For people."""
+
+
+def move_view(parts: Parts, host: Host) -> MoveView:
+    move, name = parts.store.read(lambda db: moves.of(db, host.id)), host.hostname
+    if move is None:
+        return {"off_at": None, "can_go_back": False, "has_run_again": False, "next_steps": []}
+    waits = parts.store.read(lambda db: maintenance.waits_for_hardware(db, host.id))
+    steps = [f"{name} has run again.", prepare_again(name)] if move.has_run_again else next_steps(name)
+    go_on = f"The replacement of {name} has begun. If it has stopped, run `provd host replace {name}` again."
+    return {
+        "off_at": rfc3339(move.off_at),
+        "can_go_back": waits,
+        "has_run_again": move.has_run_again,
+        "next_steps": steps if waits else [go_on],
+    }
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("move", __name__, url_prefix="/api")
+
+    @api.get("/hosts/<id:host_id>/move")
+    @endpoint
+    async def show_move(host_id: HostId) -> MoveView:
+        """Show whether a node waits for its new disk or machine, and what to do next."""
+        return move_view(parts, parts.fleet.host(host_id))
+
+    @api.post("/hosts/<id:host_id>/move")
+    @endpoint
+    async def prepare_move(
+        host_id: HostId, body: MoveRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MoveCheckView | Response:
+        """Migrate or back up the guests of a node, save it and switch it off. Erases nothing.
+
+        Then change the hardware, and replace the host. A move that is blocked gets status 409 with the
+        blocking `checks`.
+        """
+        if not dry_run:
+            operation = await parts.move_starter.start(host_id, body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        report, facts = await parts.move_starter.check(host_id, body)
+        view: MoveCheckView = {
+            "host_id": host_id,
+            "hostname": report.hostname,
+            "verdict": report.verdict,
+            "message": report.message,
+            "checks": checks_view(report.checks),
+            "forecast": forecast_view(lists, report) if (lists := facts.restoration.forecast) else None,
+            "way_back": way_back(report.hostname),
+        }
+        if wants_fragment():
+            return fragment("cluster/update-checks.html", checked=[view], kind=Kind.MOVE)
+        return view
+
+    @api.delete("/hosts/<id:host_id>/move")
+    @endpoint
+    async def go_back_to_old_disk(host_id: HostId) -> Accepted[OperationView]:
+        """End a prepared move, and bring the guests back. Start the node from its old disk first."""
+        host = parts.fleet.host(host_id)
+        if not (view := move_view(parts, host))["can_go_back"]:
+            raise Conflict(" ".join(view["next_steps"]) or f"no move of {host.hostname} is prepared")
+        operation = await parts.update_starter.end_maintenance(host_id, g.actor)
+        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+    return api

@@ -1,0 +1,230 @@
+"""The replacement of a dead member: checks, dialog and start."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.cluster.dead_node.power_check import votes_to_lower
+from provd.domain.baremetal.power import PowerState
+from provd.domain.checks import Result
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.recognition import stable_name
+from provd.domain.guests.recovery_options import Fate, GuestFate, Place
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.restore import network
+from provd.provisioning.manual_install.sheet.offer import stops_network_boot
+from provd.provisioning.preflight.run import PreflightReport
+from provd.provisioning.preflight.view import (
+    ForecastView,
+    PreflightCheckView,
+    forecast_view,
+    preflight_check_view,
+    untested_parts,
+)
+from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
+from provd.recovery.replace.start import options_of
+from provd.store import hosts
+from provd.store.cluster import node_machines
+from provd.store.database import Db
+from provd.store.host_os import config_backup
+from provd.web.daemon_parts import Parts
+from provd.web.hosts.host_views import check_password, needs_password
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.recovery import failback, rescue
+from provd.web.recovery import guests as guest_tasks
+from provd.web.rendering import fragment, wants_fragment
+
+
+class CardMappingView(TypedDict):
+    name: str
+    old_mac: str
+    mac: str | None
+    """The card that takes the name."""
+    used: bool
+    """The network of the old system needs it."""
+
+
+class VolumeFateView(TypedDict):
+    key: str
+    volume: str
+    place: Place
+    message: str
+    in_replica: bool | None
+    """None: provd has found no replica."""
+    in_backup: bool | None
+
+
+class GuestFateView(TypedDict):
+    vmid: int
+    name: str
+    fate: Fate
+    message: str
+    backup: str | None
+    """What `restore_guests` would restore."""
+    restorable: bool
+    """`restore_guests` can name it. Without `backup`, provd looks for one after the join."""
+    had_no_backup: bool
+    """The last forecast saw no backup of it that would survive."""
+    replica: str | None
+    """The node on which provd can start it from a replica."""
+    volumes: Sequence[VolumeFateView]
+
+
+class ReplacementView(TypedDict):
+    hostname: str
+    verdict: Result
+    message: str
+    overridable: bool
+    """All blocked checks can be named in `force`."""
+    checks: Sequence[PreflightCheckView]
+    snapshot: int | None
+    snapshot_at: Time | None
+    snapshot_current_at: Time | None
+    """When these settings were saved, or last found unchanged."""
+    restore: Restore
+    forecast: ForecastView | None
+    """What comes back from the saved settings, and what does not."""
+    cards: Sequence[CardMappingView]
+    """Empty for the same machine."""
+    new_cards: Mapping[str, str]
+    """The present name of each card of an inspected machine, by MAC address."""
+    new_disks: Mapping[str, str]
+    """Its disks, by serial number."""
+    guests: Sequence[GuestFateView]
+    needs_word: bool
+    """No power driver reports the old system as off, so `old_system_is_off` is needed."""
+    last_node: bool
+    """No node answers, so it gets the cluster's configuration. That needs `all_nodes_are_off`."""
+    needs_lower_votes: bool
+    untested: Sequence[Untested]
+    steps: Sequence[str]
+
+
+def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFacts) -> ReplacementView:
+    used = network.used_cards(facts.old) if facts.old is not None else frozenset()
+    seen = facts.candidate.inspected if facts.candidate is not None else None
+    disks = facts.new_disks or ()
+    is_alive = facts.life.answers or (facts.member is not None and facts.member.online)
+    plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
+    return {
+        "hostname": facts.name,
+        "verdict": report.verdict,
+        "message": report.message,
+        "overridable": report.overridable,
+        "checks": [preflight_check_view(check) for check in report.checks],
+        "snapshot": facts.snapshot.id if facts.snapshot is not None else None,
+        "snapshot_at": rfc3339(facts.snapshot.taken_at) if facts.snapshot is not None else None,
+        "snapshot_current_at": rfc3339(facts.current_at) if facts.current_at is not None else None,
+        "restore": facts.newcomer.restoration.restore,
+        "forecast": forecast_view(lists, report) if (lists := facts.newcomer.restoration.forecast) else None,
+        "cards": [
+            {
+                "name": one.name,
+                "old_mac": str(one.mac),
+                "mac": str(facts.cards[one.name]) if one.name in facts.cards else None,
+                "used": one.name in used,
+            }
+            for one in (facts.old_cards if facts.candidate is not None else ())
+        ],
+        "new_cards": {str(one.mac): one.name for one in (seen.links if seen is not None else ())},
+        "new_disks": {
+            serial: one.detailed + (": blank" if one.blank else "")
+            for one in disks
+            if (serial := stable_name(one, disks))
+        },
+        "guests": [] if isinstance(facts.guests, str) else [_fate_view(facts, one) for one in facts.guests],
+        "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
+        "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
+        "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
+        "untested": untested_parts(report.checks),
+        "steps": [row.title for row in plan],
+    }
+
+
+def _fate_view(facts: ReplacementFacts, found: GuestFate) -> GuestFateView:
+    guest, final = found.guest, facts.outlook.final_backup(found)
+    return {
+        "vmid": guest.vmid,
+        "name": guest.name,
+        "fate": found.fate,
+        "message": f"{found.message} provd restores its final backup {final}." if final else found.message,
+        "backup": found.backup.volume if found.backup is not None else None,
+        "restorable": facts.outlook.can_restore(found) and not final,
+        "had_no_backup": found.had_no_backup,
+        "replica": found.replica.node if found.replica is not None else None,
+        "volumes": [
+            {
+                "key": one.key,
+                "volume": one.name,
+                "place": one.place,
+                "message": f"{one}.",
+                "in_replica": one.key in guest.replica.holds if guest.replica is not None else None,
+                "in_backup": one.key in guest.backup.holds if guest.backup is not None else None,
+            }
+            for one in guest.volumes
+        ],
+    }
+
+
+def _machines(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
+    """Those that can take the place of `host`, by MAC address. A spare host also has its ID."""
+    found: dict[str, tuple[str, HostId | None]] = {
+        str(one.mac): (", ".join(filter(None, ["discovered", one.label, one.address])), None)
+        for one in hosts.sightings(db)
+        if not one.ignored
+    }
+    for one in hosts.everyone(db):
+        is_member = node_machines.of_host(db, one) is not None or config_backup.latest(db, one.id) is not None
+        if one.id != host.id and one.state is State.REGISTERED and not one.protected and not is_member:
+            found[str(one.mac)] = f"the spare host {one.hostname}", one.id
+    return found
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("replace", __name__, url_prefix="/api")
+
+    @api.post("/hosts/<id:host_id>/replace")
+    @endpoint
+    async def replace_host(
+        host_id: HostId,
+        body: ReplaceRequest,
+        *,
+        dry_run: Annotated[
+            bool, "Only check, and show the proposed network cards and the fate of each guest."
+        ] = False,
+    ) -> Accepted[OperationView] | ReplacementView | Response:
+        """Replace a dead cluster node with a new disk or another machine, from its saved settings.
+
+        A replacement that is blocked gets status 409 with the blocking `checks`.
+        """
+        await check_password(parts, host_id, body.cluster_password)
+        if not dry_run:
+            operation = await parts.replace_starter.start(host_id, body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        report, facts = await parts.replace_starter.check(host_id, body)
+        view = replacement_view(parts, report, facts)
+        if not wants_fragment():
+            return view
+        return fragment(
+            "hosts/host/replace-form.html",
+            replacement=view,
+            name=facts.name,
+            now=rfc3339(report.at),
+            asked=body if facts.move is None else facts.request,
+            needs_stick=any(map(stops_network_boot, report.checks)),
+            machines=parts.store.read(lambda db: _machines(db, facts.host)),
+            server_types=list(parts.server_types.current),
+            server_type=facts.newcomer.host.server_type,
+            needs_password=needs_password(parts, facts.host),
+            existing_node=parts.cluster_access.section.existing_node,
+        )
+
+    guest_tasks.add_routes(api, parts)
+    rescue.add_routes(api, parts)
+    failback.add_routes(api, parts)
+    return api

@@ -1,0 +1,216 @@
+"""The rescue of a dead member's guests: plan, dialog and start."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g, request
+
+from provd.domain.checks import Result
+from provd.domain.hosts import HostId
+from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
+from provd.domain.text.labels import check_words
+from provd.domain.text.wording import age, counted, guest_label, listed
+from provd.provisioning.preflight.view import PreflightCheckView, preflight_check_view
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.recovery.dead_node_rows import obstacles, planned_rows
+from provd.web.rendering import fragment, wants_fragment
+
+_STAYS = {
+    Verdict.CANNOT_COME: "cannot be rescued",
+    Verdict.LEFT_OUT: "is left out",
+    Verdict.BY_HA: "is left to HA",
+    Verdict.DONE: "needs no rescue",
+}
+
+
+class LossView(TypedDict):
+    key: str
+    """Of its configuration, like `mp0` or `usb0`."""
+    reason: str
+    needs_consent: bool
+    """False for a CD image that is only ejected."""
+
+
+class BackupChoiceView(TypedDict):
+    volume: str
+    at: Time
+
+
+class PlannedGuestView(TypedDict):
+    vmid: int
+    name: str
+    verdict: Verdict
+    """With `needs_consent`, it comes only if the request names its losses in `without`."""
+    summary: str
+    """Its target, its source and the age of its data, in a few words."""
+    message: str
+    advice: str
+    source: Source | None
+    target: str | None
+    data_at: Time | None
+    """The time of its replica or backup. None: its data is current, or its backup is chosen later."""
+    backup: str | None
+    losses: Sequence[LossView]
+    after: Sequence[int]
+    """The guests for which it waits, because they serve its disks or its backup."""
+    starts: bool
+    needs_overcommit: bool
+    """It only fits if the request sets its `overcommit`."""
+    targets: Sequence[str]
+    """The nodes that could take it."""
+    backups: Sequence[BackupChoiceView]
+
+
+class ConfirmedGuestView(TypedDict):
+    vmid: int
+    target: str
+    backup: str
+    without: Sequence[str]
+    storages: Mapping[str, str]
+    overcommit: bool
+
+
+class ConfirmationView(TypedDict):
+    leave_out: Sequence[int]
+    guests: Sequence[ConfirmedGuestView]
+    only_chosen: bool
+    old_system_is_off: bool
+    lower_expected_votes: bool
+
+
+class RescueView(TypedDict):
+    hostname: str
+    verdict: Result
+    message: str
+    checks: Sequence[PreflightCheckView]
+    guests: Sequence[PlannedGuestView]
+    """Servers come before their clients."""
+    needs_word: bool
+    """No power driver reports the old system as off, so `old_system_is_off` is needed."""
+    needs_lower_votes: bool
+    confirmation: ConfirmationView
+    """The request that carries out exactly this plan, and accepts its losses."""
+
+
+def rescue_view(plan: RescuePlan) -> RescueView:
+    warns = any(one.stays_behind or one.has_real_loss or one.needs_overcommit for one in plan.guests) or any(
+        one.result is Result.WARNING for one in plan.checks
+    )
+    return {
+        "hostname": plan.node,
+        "verdict": Result.BLOCKED if plan.is_blocked else Result.WARNING if warns else Result.OK,
+        "message": _conclusion(plan),
+        "checks": [preflight_check_view(one) for one in plan.checks],
+        "guests": [_guest_view(one, plan.at) for one in plan.guests],
+        "needs_word": plan.needs_word,
+        "needs_lower_votes": plan.lowers_votes,
+        "confirmation": {
+            "leave_out": plan.request.leave_out,
+            "guests": [
+                {
+                    "vmid": one.vmid,
+                    "target": one.target,
+                    "backup": one.backup,
+                    "without": one.without,
+                    "storages": one.storages,
+                    "overcommit": one.overcommit,
+                }
+                for one in plan.accepted()
+            ],
+            "only_chosen": True,
+            "old_system_is_off": plan.request.old_system_is_off,
+            "lower_expected_votes": plan.request.lower_expected_votes,
+        },
+    }
+
+
+def _conclusion(plan: RescuePlan) -> str:
+    if blocking := dict.fromkeys(check_words(one.name) for one in plan.checks if one.blocks):
+        return f"The rescue is blocked ({', '.join(blocking)})."
+    coming = plan.accepted()
+    stuck = [guest_label(one.vmid, one.name) for one in plan.guests if one.verdict is Verdict.CANNOT_COME]
+    partly = sum(guest.has_real_loss for guest in plan.guests)
+    losses = f", {partly} of them with losses" if partly else ""
+    sentences = [
+        "provd gives the cluster its quorum back." if plan.lowers_votes else "",
+        f"{counted(coming, 'guest')} can be rescued{losses}." if coming else "",
+        f"{listed(stuck)} cannot be rescued." if stuck else "",
+    ]
+    return " ".join(filter(None, sentences)) or f"No guest of {plan.node} is left to rescue."
+
+
+def _summary(guest: PlannedGuest, at: datetime) -> str:
+    if guest.verdict in _STAYS:
+        return _STAYS[guest.verdict]
+    words = [f"to {guest.target}"]
+    words.append("with its own disks" if guest.source is Source.SHARED else f"from a {guest.source}")
+    if guest.data_at is not None:
+        words.append(f"{age(guest.data_at, at)} old")
+    if guest.after:
+        words.append(f"after {' and '.join(map(str, guest.after))}")
+    return ", ".join(words if guest.starts else [*words, "stays off"])
+
+
+def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
+    return {
+        "vmid": guest.vmid,
+        "name": guest.name,
+        "verdict": guest.verdict,
+        "summary": _summary(guest, at),
+        "message": guest.message,
+        "advice": guest.advice,
+        "source": guest.source,
+        "target": guest.target or None,
+        "data_at": rfc3339(guest.data_at) if guest.data_at is not None else None,
+        "backup": guest.backup or None,
+        "losses": [
+            {"key": loss.key, "reason": loss.reason, "needs_consent": loss.needs_consent}
+            for loss in guest.losses
+        ],
+        "after": guest.after,
+        "starts": guest.starts,
+        "needs_overcommit": guest.needs_overcommit,
+        "targets": guest.targets,
+        "backups": [{"volume": one.volume, "at": rfc3339(one.at)} for one in guest.backups],
+    }
+
+
+def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
+    """For the page of the dead node."""
+    report, blocking = parts.node_watch.reports().get(plan.node.lower()), obstacles(plan)
+    has_choices = any(
+        one.target or one.needs_overcommit or (one.stays_behind and one.backups) for one in plan.guests
+    )
+    return fragment(
+        "hosts/host/outage-plan.html",
+        rows=planned_rows(plan, report.reading.guests if report is not None else ()),
+        vmids=[one.vmid for one in plan.guests],
+        obstacles=[preflight_check_view(one) for one in blocking],
+        is_idle=not (has_choices or plan.lowers_votes or blocking),
+    )
+
+
+def add_routes(api: Blueprint, parts: Parts) -> None:
+    @api.post("/hosts/<id:host_id>/rescue")
+    @endpoint
+    async def rescue_guests(
+        host_id: HostId, body: RescueRequest, *, dry_run: Annotated[bool, "Only show the plan."] = False
+    ) -> Accepted[OperationView] | RescueView | Response:
+        """Bring the guests of a dead node up on the other nodes, from shared storage, replicas and backups.
+
+        A guest stays behind if the request does not accept its losses. To carry out a plan as it was shown,
+        send its `confirmation`. A rescue that is blocked, or has nothing to do, gets status 409.
+        """
+        if not dry_run:
+            operation, _ = await parts.rescues.start(host_id, body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        plan = await parts.rescues.plan(host_id, body)
+        if request.headers.get("X-Fragment") == "rows":
+            return _as_rows(parts, plan)
+        view = rescue_view(plan)
+        if not wants_fragment():
+            return view
+        return fragment("hosts/host/rescue-form.html", plan=view, name=plan.node, asked=body)

@@ -1,0 +1,57 @@
+"""The recovery sheet, as a page and in the API."""
+
+from quart import Blueprint, Response
+
+from provd.provisioning.manual_install.sheet.collect import for_host
+from provd.provisioning.manual_install.sheet.sheet import SheetFacts
+from provd.recovery.runbook.facts import ClusterFacts, NodeFacts
+from provd.recovery.runbook.sheet import RecoverySheet, recovery_sheet
+from provd.store import hosts
+from provd.store.database import now
+from provd.store.guests import known_guests
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.rendering import Pages
+
+
+def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    routes = Blueprint("recovery_sheet", __name__)
+
+    @routes.get("/api/recovery/sheet")
+    @endpoint
+    async def show_recovery_sheet() -> RecoverySheet:
+        """Show the addresses, disks, copies and steps for the day when a node dies. It has no secret."""
+        return recovery_sheet(await _facts(parts))
+
+    @routes.get("/recovery/sheet")
+    async def sheet_page() -> Response:
+        page = pages.open("recovery/sheet.html")
+        return page.draw(sheet=recovery_sheet(await _facts(parts)))
+
+    return routes
+
+
+async def _facts(parts: Parts) -> ClusterFacts:
+    last = parts.cluster_monitor.last
+    survey = last.survey if last is not None else None
+    cluster = survey.cluster if survey is not None else None
+    known = {one.hostname: one for one in parts.store.read(hosts.everyone)}
+    addresses = {one.name.lower(): one.address for one in parts.cluster_connection.remembered()}
+    nodes = []
+    for forecast in parts.forecasts.current():
+        host = known.get(forecast.node.lower())
+        found = await for_host(parts.old_system, survey, host, None) if host is not None else None
+        # The facts for a new node have the address of another one.
+        installer = found if found and not found.is_new else SheetFacts(has_settings=False)
+        nodes.append(NodeFacts(forecast, installer, addresses.get(forecast.node.lower(), "")))
+    return ClusterFacts(
+        at=now(),
+        name=cluster.name if cluster is not None else "",
+        dashboard=parts.config.dashboard_url,
+        ssh_port=parts.config.ssh.port,
+        nodes=nodes,
+        size=max(len(nodes), len(addresses)),
+        servers=parts.cluster_connection.servers.all,
+        homes={one.vmid: one.node for one in parts.store.read_cached(known_guests.everyone)},
+        copies=[one for one in parts.recovery.copies.places if one.taken_at is not None],
+    )

@@ -1,0 +1,332 @@
+"""The API of updates, restarts and maintenance, and what the pages of hosts and cluster show about them."""
+
+from collections.abc import Iterable, Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind, Operation
+from provd.domain.text.wording import capitalized, listed
+from provd.domain.updates.kernels import Pin
+from provd.domain.updates.packages import Outlook, Updates
+from provd.monitoring.health import nodes
+from provd.provisioning.preflight.run import PreflightReport
+from provd.store.cluster import maintenance
+from provd.store.updates.pending import failed_kernels
+from provd.updates.kernel_alerts import of_pin
+from provd.updates.rollout import Request
+from provd.updates.start import (
+    ClusterRestartRequest,
+    ClusterUpdateRequest,
+    MaintenanceRequest,
+    RestartRequest,
+    UpdateRequest,
+)
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+from provd.web.updates.rollout import RenewalStatus, renewal_view
+
+DryRun = Annotated[bool, "Only run the checks."]
+
+
+class PackageView(TypedDict):
+    name: str
+    old: str | None
+    """null: it is new."""
+    new: str | None
+    """null: it is removed."""
+
+
+class PinView(TypedDict):
+    kernel: str
+    holds_back: str
+    """The newest kernel that is installed or pending."""
+    can_try: bool
+    """A restart with `unpin_kernel` tries that kernel."""
+    message: str
+    advice: str
+    command: str
+
+
+class PendingView(TypedDict):
+    host_id: HostId
+    hostname: str
+    checked_at: Time | None
+    summary: str
+    """For people, like `12 updates`."""
+    packages: Sequence[PackageView] | None
+    """null: unknown."""
+    problem: str | None
+    """Why the packages are unknown, or may be out of date."""
+    kernel: str | None
+    pin: PinView | None
+    """null: provd knows of none that holds a kernel back."""
+    old_kernels: Sequence[str]
+    """The next update or restart removes them."""
+    restart_due: bool | None
+    restart_reason: str | None
+    restart_expected: bool
+    """Now, or after these updates."""
+    maintenance: bool
+    """An operator has put it into maintenance with provd."""
+
+
+class PendingList(TypedDict):
+    hosts: Sequence[PendingView]
+
+
+class OutlookView(TypedDict):
+    summary: str
+    """For people: what is installed, whether it restarts, and which guests are interrupted."""
+    restarts: bool
+    moved_with_restart: Sequence[int]
+    """These guests restart on their way to another node, and again on their way back."""
+    shut_down: Sequence[int]
+    """These guests are off while the node restarts."""
+
+
+class MemberCheckView(TypedDict):
+    host_id: HostId
+    hostname: str
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    message: str
+    checks: Sequence[CheckView]
+    pending: PendingView
+    outlook: OutlookView | None
+    """null: it is blocked, or the check is for a maintenance."""
+
+
+class MemberCheckList(TypedDict):
+    hosts: Sequence[MemberCheckView]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("updates", __name__, url_prefix="/api")
+    starter, pending = parts.update_starter, parts.pending_updates
+
+    def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
+        return [check_view(parts, one, kind) for one in reports]
+
+    def checked(report: PreflightReport, kind: Kind) -> MemberCheckView | Response:
+        return _page(found := views([report], kind), kind) or found[0]
+
+    async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
+        found = views((report for report, _ in await parts.cluster_renewer.check(body, kind)), kind)
+        return _page(found, kind) or {"hosts": found}
+
+    @api.get("/hosts/<id:host_id>/updates")
+    @endpoint
+    async def show_host_updates(host_id: HostId) -> PendingView:
+        """Show the pending updates of a node as of the last check, and whether a restart is due."""
+        return pending_view(parts, parts.fleet.host(host_id))
+
+    @api.get("/cluster/updates")
+    @endpoint
+    async def list_updates() -> PendingList:
+        """List the pending updates of all registered nodes as of the last check."""
+        return {"hosts": pending_views(parts)}
+
+    @api.post("/cluster/updates")
+    @endpoint
+    async def check_updates() -> PendingList:
+        """Let all registered nodes download their package lists now. Installs nothing."""
+        await parts.cluster_connection.member()  # This finds the members.
+        await pending.ask_all(pending.members())
+        return {"hosts": pending_views(parts)}
+
+    @api.post("/hosts/<id:host_id>/update")
+    @endpoint
+    async def update_host(
+        host_id: HostId, body: UpdateRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Install the updates of a node. If they need a restart, its guests migrate away and back.
+
+        An update that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            return _started(await starter.start_member(host_id, g.actor, body))
+        return checked((await starter.check(host_id, body)).report, Kind.UPDATE)
+
+    @api.post("/cluster/update")
+    @endpoint
+    async def update_cluster(
+        body: ClusterUpdateRequest, *, dry_run: DryRun = False
+    ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
+        """Update nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        if dry_run:
+            return await check_each(body, Kind.UPDATE)
+        await parts.cluster_renewer.start(body, g.actor, Kind.UPDATE)
+        return Accepted({"renewal": renewal_view(parts)})
+
+    @api.post("/hosts/<id:host_id>/restart")
+    @endpoint
+    async def restart_host(
+        host_id: HostId, body: RestartRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Restart a node as an update would: its guests migrate away and back.
+
+        A restart that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            return _started(await parts.restart_starter.start_member(host_id, g.actor, body))
+        report, _ = await parts.restart_starter.check_member(host_id, body)
+        return checked(report, Kind.RESTART)
+
+    @api.post("/cluster/restart")
+    @endpoint
+    async def restart_cluster(
+        body: ClusterRestartRequest, *, dry_run: DryRun = False
+    ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
+        """Restart nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        if dry_run:
+            return await check_each(body, Kind.RESTART)
+        await parts.cluster_renewer.start(body, g.actor, Kind.RESTART)
+        return Accepted({"renewal": renewal_view(parts)})
+
+    @api.post("/hosts/<id:host_id>/maintenance")
+    @endpoint
+    async def start_maintenance(
+        host_id: HostId, body: MaintenanceRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Migrate the guests of a node away, so that you can switch it off."""
+        if not dry_run:
+            return _started(await starter.start_maintenance(host_id, g.actor, body))
+        report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
+        return checked(report, Kind.MAINTENANCE)
+
+    @api.delete("/hosts/<id:host_id>/maintenance")
+    @endpoint
+    async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
+        """Verify a node that is in maintenance, and bring its guests back."""
+        return _started(await starter.end_maintenance(host_id, g.actor))
+
+    return api
+
+
+def _started(operation: Operation) -> Accepted[OperationView]:
+    return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+
+def _page(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:
+    return fragment("cluster/update-checks.html", checked=views, kind=kind) if wants_fragment() else None
+
+
+def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheckView:
+    pending = pending_view(parts, parts.fleet.host(report.host_id))
+    installs = pending["summary"] if kind is Kind.UPDATE else ""
+    has_outlook = kind is not Kind.MAINTENANCE and not report.blockers
+    return {
+        "host_id": report.host_id,
+        "hostname": report.hostname,
+        "verdict": report.verdict,
+        "message": report.message,
+        "checks": checks_view(report.checks),
+        "pending": pending,
+        "outlook": _outlook_view(report.outlook, installs, pending["old_kernels"]) if has_outlook else None,
+    }
+
+
+def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = ()) -> OutlookView:
+    interrupted = [
+        f"{what}: {listed([one.label for one in guests], 10)}"
+        for what, guests in (
+            ("Guests that restart", outlook.moved_with_restart),
+            ("Off meanwhile", outlook.shut_down),
+        )
+        if guests
+    ]
+    restart = ["It restarts", *(interrupted or ["No guest is interrupted"])]
+    otherwise = "It restarts only if a package requests that" if outlook.may_restart else "No restart"
+    sentences = [installs, *(restart if outlook.restarts else [otherwise])]
+    if old_kernels:
+        sentences.append(f"Old kernels are removed: {listed(old_kernels)}")
+    return {
+        "summary": " ".join(f"{one}." for one in sentences if one),
+        "restarts": outlook.restarts,
+        "moved_with_restart": [one.vmid for one in outlook.moved_with_restart],
+        "shut_down": [one.vmid for one in outlook.shut_down],
+    }
+
+
+def pending_views(parts: Parts) -> list[PendingView]:
+    return [pending_view(parts, host) for host in parts.pending_updates.members()]
+
+
+def member_view(parts: Parts, host: Host) -> PendingView | None:
+    """None: the host is no member, or provd has no SSH key for it."""
+    names = {one.name.lower() for one in parts.cluster_connection.remembered()}
+    can_ask = parts.cluster_access.credentials.key is not None and host.hostname.lower() in names
+    return pending_view(parts, host) if can_ask else None
+
+
+def pending_view(parts: Parts, host: Host) -> PendingView:
+    last = parts.pending_updates.last(host)
+    view: PendingView = {
+        "host_id": host.id,
+        "hostname": host.hostname,
+        "checked_at": rfc3339(last.at) if last is not None else None,
+        "summary": "Not checked yet" if last is None else "Unknown",
+        "packages": None,
+        "problem": None,
+        "kernel": None,
+        "pin": None,
+        "old_kernels": [],
+        "restart_due": None,
+        "restart_reason": None,
+        "restart_expected": False,
+        "maintenance": parts.store.read(lambda db: maintenance.is_on(db, host.id)),
+    }
+    if last is None:
+        return view
+    if isinstance(found := last.updates, str):
+        view["problem"] = f"provd could not ask it: {found}."
+        return view
+    if not found.apt_errors:
+        view["packages"] = [
+            {"name": one.name, "old": one.old or None, "new": one.new or None} for one in found.packages
+        ]
+    view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
+    node = parts.store.read_cached(nodes.reports).get(host.hostname)
+    if node is not None and (ended := node.ended_support) is not None:
+        view["summary"] = view["summary"] if found.packages else "Support ended"
+        view["problem"] = view["problem"] or f"{ended.message(host.hostname)} {ended.advice}"
+    view["restart_due"], view["restart_expected"] = bool(found.restart_due), bool(found.restart_expected)
+    view["pin"] = _pin_view(parts, host, pin) if (pin := found.pin) else None
+    view["old_kernels"] = [one.release for one in found.old_kernels]
+    view["restart_reason"] = f"{capitalized(found.restart_due)}." if found.restart_due else None
+    return view
+
+
+def _pin_view(parts: Parts, host: Host, pin: Pin) -> PinView:
+    concern = of_pin(host, pin, parts.store.read_cached(failed_kernels))
+    return {
+        "kernel": pin.kernel,
+        "holds_back": pin.newer,
+        "can_try": pin.can_unpin and pin.is_installed,
+        "message": concern.message,
+        "advice": concern.action.advice,
+        "command": concern.action.command,
+    }
+
+
+def _summary(found: Updates) -> str:
+    if count := len(found.packages):
+        return "1 update" if count == 1 else f"{count} updates"
+    if found.count is None:
+        return "Unknown"
+    if found.pin is not None:
+        return "Kernel held back"
+    return f"{found.held_back} held back" if found.held_back else "Up to date"
+
+
+def _problem(found: Updates) -> str | None:
+    if found.repository_errors:
+        return f"A repository fails: {found.repository_errors[0]}."
+    if found.apt_errors:
+        return f"apt fails: {found.apt_errors[0]}."
+    return None if found.has_pve_repository else "It has no repository of Proxmox VE."

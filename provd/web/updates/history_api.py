@@ -1,0 +1,170 @@
+"""The API for what updates and restarts have changed."""
+
+from collections.abc import Sequence
+from typing import Annotated, TypedDict
+from urllib.parse import urlencode
+
+from quart import Blueprint
+
+from provd.domain.errors import Invalid, NotFound
+from provd.domain.hosts import OperationId
+from provd.domain.operations import Kind
+from provd.domain.updates.packages import Package
+from provd.domain.updates.results import (
+    RECORDED_KINDS,
+    Attempt,
+    GuestResult,
+    Interruption,
+    RunState,
+    UpdateRun,
+    change_words,
+)
+from provd.store import operations
+from provd.store.updates import history, results
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Limit, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.updates.api import PackageView
+
+
+class ChangedPackageView(PackageView):
+    summary: str
+    """For people, like `1.0 → 1.1`."""
+
+
+class InterruptedGuestView(TypedDict):
+    vmid: int
+    name: str
+    interruption: Interruption
+    off_seconds: int | None
+    """With `off`: from the beginning of its shutdown until it had started. null: not recorded."""
+    left_on: str | None
+    """The other node on which it was at the end."""
+    summary: str
+
+
+class UpdateResultView(TypedDict):
+    operation: OperationView
+    summary: str
+    """For people."""
+    packages: Sequence[ChangedPackageView] | None
+    """null, here and below: not recorded."""
+    unfinished_packages: Sequence[str]
+    """dpkg has left them half installed."""
+    old_kernel: str | None
+    new_kernel: str | None
+    """The one that ran afterwards."""
+    restarted: bool | None
+    guests: Sequence[InterruptedGuestView] | None
+    """Without those that ran on undisturbed."""
+    kept_files: Sequence[str] | None
+    """Your configuration files. The version of the package ends in `.dpkg-dist` or `.ucf-dist`."""
+    partial: bool
+    """provd has not seen the end, so more may have changed."""
+
+
+class UpdateRunView(TypedDict):
+    key: str
+    kind: Kind
+    state: RunState
+    summary: str
+    """For people."""
+    reason: str | None
+    started_by: str
+    scheduled: bool
+    started_at: Time
+    ended_at: Time | None
+    attempts: Sequence[UpdateResultView]
+    """The oldest first. A node that was tried again has several."""
+    not_reached: Sequence[str]
+    """The nodes of a rollout that have had no attempt."""
+
+
+class UpdateHistoryView(TypedDict):
+    runs: Sequence[UpdateRunView]
+    caveat: str | None
+    """Why the filter can miss changes."""
+    next: str | None
+    """The path of the next page."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("update_history", __name__, url_prefix="/api")
+    read = parts.store.read
+
+    @api.get("/cluster/updates/history")
+    @endpoint
+    async def list_update_runs(
+        *,
+        package: Annotated[str, "Only the changes of packages with this text in their name."] = "",
+        limit: Limit = 20,
+        offset: Annotated[int, "Leave out so many runs."] = 0,
+    ) -> UpdateHistoryView:
+        """List updates and restarts with their results, newest first, also failed and skipped ones."""
+        if offset < 0:
+            raise Invalid("the offset must not be negative", "offset")
+        found = read(lambda db: history.history(db, package=package, limit=limit, offset=offset))
+        query = urlencode({"package": package, "limit": limit, "offset": offset + limit})
+        return {
+            "runs": [_run_view(one, package) for one in found.runs],
+            "caveat": found.caveat or None,
+            "next": f"/api/cluster/updates/history?{query}" if found.has_more else None,
+        }
+
+    @api.get("/operations/<id:operation_id>/result")
+    @endpoint
+    async def show_update_result(operation_id: OperationId) -> UpdateResultView:
+        """Show what an update or a restart has changed."""
+        operation = read(lambda db: operations.get(db, operation_id))
+        if operation.kind not in RECORDED_KINDS:
+            raise NotFound(f"operation {operation_id} is no update and no restart")
+        return _result_view(Attempt(operation, read(lambda db: results.of(db, operation_id))))
+
+    return api
+
+
+def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
+    return {
+        "key": run.key,
+        "kind": run.kind,
+        "state": run.state,
+        "summary": run.summary,
+        "reason": run.reason or None,
+        "started_by": run.started_by,
+        "scheduled": run.is_scheduled,
+        "started_at": rfc3339(run.started_at),
+        "ended_at": rfc3339(run.ended_at) if run.ended_at else None,
+        "attempts": [_result_view(one, package) for one in run.attempts],
+        "not_reached": run.not_reached,
+    }
+
+
+def _result_view(attempt: Attempt, package: str = "") -> UpdateResultView:
+    result = attempt.result
+    return {
+        "operation": operation_view(attempt.operation),
+        "summary": attempt.summary,
+        "packages": None if result.packages is None else [*map(_package_view, result.packages_like(package))],
+        "unfinished_packages": result.unfinished,
+        "old_kernel": result.old_kernel,
+        "new_kernel": result.new_kernel,
+        "restarted": result.restarted,
+        "guests": None if result.guests is None else [*map(_guest_view, result.guests)],
+        "kept_files": result.kept_files,
+        "partial": result.is_partial,
+    }
+
+
+def _package_view(one: Package) -> ChangedPackageView:
+    return {"name": one.name, "old": one.old or None, "new": one.new or None, "summary": change_words(one)}
+
+
+def _guest_view(one: GuestResult) -> InterruptedGuestView:
+    return {
+        "vmid": one.vmid,
+        "name": one.name,
+        "interruption": one.interruption,
+        "off_seconds": one.off_seconds,
+        "left_on": one.left_on or None,
+        "summary": str(one),
+    }

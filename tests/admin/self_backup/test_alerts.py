@@ -1,0 +1,70 @@
+"""Which concerns about copies are notified, and by which event."""
+
+from datetime import timedelta
+from types import SimpleNamespace
+
+import pytest
+from attrs import evolve
+
+from monitoring.health.test_alerting import lab as lab
+from provd.admin.self_backup.alerts import of_copies
+from provd.admin.self_backup.file_format import file_name
+from provd.admin.self_backup.jobs import COPY_DIRECTORY
+from provd.admin.self_backup.parts import Recovery
+from provd.domain.activity import Event
+from provd.domain.background_jobs import Record, Standing, Verdict
+from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.overdue import of_duties
+from provd.store.admin import self_backup
+from provd.store.admin.self_backup import Kind, Place
+from provd.store.database import now, open_store
+
+
+@pytest.mark.parametrize(
+    ("days", "place", "is_outdated", "expected"),
+    [
+        (1, {}, False, {}),
+        (1, {"problem": "off", "is_offline": True}, False, {"recovery": Event.CONCERN_BEGAN}),
+        (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
+        (1, {"problem": "sleeps", "kind": Kind.DIRECTORY}, False, {"recovery:failing": None}),
+        (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),
+        (3, {}, True, {"recovery:outdated": Event.CONCERN_BEGAN}),
+    ],
+)
+def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
+    parts = recovery_with(tmp_path, days, place, is_outdated)
+    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Concern)} == expected
+
+
+async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, mock_clock):
+    async def told(**place):
+        return await lab.lasts(*of_copies(recovery_with(tmp_path, 1, place)), minutes=45)
+
+    assert await told(problem="full") == [Event.CONCERN_BEGAN]
+    assert await told(problem="off", is_offline=True) == []
+    assert await told(name="spare", problem="off", is_offline=True) == [Event.CONCERN_ENDED]
+
+
+def recovery_with(tmp_path, days, place, is_outdated=False):
+    with open_store(tmp_path / "provd.db") as store:
+        state = store.read(self_backup.state)
+    at = now() - timedelta(days=days)
+    copies = SimpleNamespace(
+        key=object(),
+        state=evolve(state, newer={"pve1": [file_name(at, "0123abcd")]} if is_outdated else {}),
+        places=[evolve(Place(name="pve1", kind=Kind.NODE, taken_at=at, is_elsewhere=True), **place)],
+        lockout=SimpleNamespace(is_locked_out=False),
+        contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
+    )
+    return Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
+
+
+@pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])
+def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, failing, is_shown):
+    for days in (1, 3):
+        others = list(of_copies(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
+        assert failing in others[0].message
+        late = Standing(
+            duty=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
+        )
+        assert [isinstance(one, Concern) for one in of_duties([late], [], others)] == [is_shown]

@@ -1,0 +1,48 @@
+"""Which copies count, and when they are too old."""
+
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+
+from provd.admin.self_backup.directory import is_remote
+from provd.admin.self_backup.survival import check_copies
+from provd.store.admin import self_backup
+from provd.store.admin.self_backup import Kind, Place
+from provd.store.database import now, open_store
+
+OFFLINE = "any words for a node that is off"
+
+
+@pytest.mark.parametrize(
+    ("kind", "days", "is_elsewhere", "problem", "words"),
+    [
+        (Kind.NODE, 1, True, "", None),
+        (Kind.FILE, 29, True, "", None),
+        (Kind.NODE, 0, False, "", "would not survive"),
+        (Kind.NODE, 0, True, OFFLINE, "would not survive"),
+        (Kind.NODE, 3, True, "", "too old"),
+        (Kind.FILE, 31, True, "", "too old"),
+        (Kind.DIRECTORY, 1, True, "it is not mounted", "was not saved"),
+    ],
+)
+def test_only_a_recent_copy_on_another_machine_counts(tmp_path, kind, days, is_elsewhere, problem, words):
+    with open_store(tmp_path / "provd.db") as store:
+        state = store.read(self_backup.state)
+    at = now() - timedelta(days=days)
+    place = Place(
+        name="one",
+        kind=kind,
+        taken_at=at,
+        is_elsewhere=is_elsewhere,
+        problem=problem,
+        is_offline=problem == OFFLINE,
+    )
+    check = check_copies(state, [place], now())
+    assert check is None if words is None else words in check.message
+
+
+def test_only_a_mounted_share_is_another_machine():
+    mounts = "a / ext4\nsystemd-1 /mnt/my\\040nas autofs\nnas:/x /mnt/my\\040nas nfs4\nr/x /mnt/b zfs"
+    found = [is_remote(Path(one), mounts) for one in ("/mnt/my nas/provd", "/mnt/my nas2", "/mnt/b")]
+    assert found == [True, False, False]

@@ -1,0 +1,73 @@
+"""shim and GRUB from the Debian packages on an ISO."""
+
+import io
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from baremetal.images.iso_maker import make_iso
+from provd.baremetal.images.iso9660 import Volume
+from provd.baremetal.images.signed_loaders import GRUB, PACKAGES, SHIM, SOURCES, signed_loaders
+
+
+def package(path: str, content: bytes, compression: str = "xz") -> bytes:
+    """A Debian package with one file."""
+    return package_of({path: content}, compression)
+
+
+def package_of(contents: dict[str, bytes | str], compression: str = "xz") -> bytes:
+    """A text is the target of a symbolic link."""
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode=f"w:{compression}") as files:
+        for path, content in contents.items():
+            entry = tarfile.TarInfo(path)
+            if isinstance(content, str):
+                entry.type, entry.linkname = tarfile.SYMTYPE, content
+                files.addfile(entry)
+            else:
+                entry.size = len(content)
+                files.addfile(entry, io.BytesIO(content))
+    parts = {
+        "debian-binary": b"2.0\n",
+        "control.tar.xz": b"odd",
+        f"data.tar.{compression}": archive.getvalue(),
+    }
+    return b"!<arch>\n" + b"".join(
+        f"{name:16}{0:<12}{0:<6}{0:<6}{100644:<8}{len(data):<10}`\n".encode() + data + b"\n" * (len(data) % 2)
+        for name, data in parts.items()
+    )
+
+
+def packages() -> dict[str, bytes]:
+    return {
+        f"{PACKAGES}/{prefix}1.2+pmx1_amd64.deb": package(path, name.encode())
+        for name, (prefix, path) in SOURCES.items()
+    }
+
+
+def found(iso: Path) -> dict[str, bytes]:
+    with iso.open("rb") as file:
+        return signed_loaders(Volume(file))
+
+
+def test_finds_both(tmp_path: Path) -> None:
+    """Whatever else the packages contain."""
+    assert found(make_iso(tmp_path / "iso", more=packages())) == {SHIM: b"shimx64.efi", GRUB: b"grubx64.efi"}
+
+
+@pytest.mark.parametrize("damage", ["missing", "truncated", "no package", "negative size", "another file"])
+def test_an_iso_without_one_of_them_has_none(tmp_path: Path, damage: str) -> None:
+    """Nothing in the packages stops the import."""
+    files = packages()
+    name = next(name for name in files if "grub" in name)
+    if damage == "missing":
+        del files[name]
+    else:
+        files[name] = {
+            "truncated": files[name][:-100],
+            "no package": b"!<arch>\n" + bytes(100),
+            "negative size": files[name].replace(b"4         `", b"-60       `", 1),
+            "another file": package("./usr/share/doc/changelog", b""),
+        }[damage]
+    assert found(make_iso(tmp_path / "iso", more=files)) == {}

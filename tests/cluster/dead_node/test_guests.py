@@ -1,0 +1,434 @@
+"""The fate of each guest, read by real shells from members with stand-ins for their programs."""
+
+import json
+
+import pytest
+import trio
+from attrs import define, evolve
+
+from fake_root import FakeRoot
+from provd.cluster.dead_node.disks import DeadNode
+from provd.cluster.dead_node.guests import FateReader, read_fates
+from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
+from provd.domain.errors import SshFailed
+from provd.domain.guests.guest_orders import finding_of
+from provd.domain.guests.recovery_options import better_replica, restoration
+from provd.proxmox.read import probe
+from provd.proxmox.read.probe import ClusterView
+from provisioning.preflight.test_checks import SURVEY, cluster
+from recovery.replace.test_checks import OLD
+
+NOW = int(SURVEY.at.timestamp())
+STORAGES = {
+    "local-lvm": {"type": "lvmthin", "vgname": "pve"},
+    "fast": {"type": "zfspool", "pool": "fast/data"},
+    "tank": {"type": "zfspool", "pool": "tank"},
+    "nas": {"type": "nfs", "shared": 1, "server": "10.0.0.50", "content": "images,backup"},
+}
+PVESH = """\
+file="$PROVD_ROOT/api/$(printf %s "${2#/nodes/*/}$4" | tr / _)"
+[ -e "$file" ] || { echo "storage is not online" >&2; exit 255; }
+cat "$file"
+"""
+UUID = "smbios1: uuid=aaaa\n"
+VM = f"{UUID}scsi0: local-lvm:vm-100-disk-0\n"
+SAVED = f"{VM}#qmdump#map:scsi0:drive-scsi0:local-lvm:raw:\n"
+JOB = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve2")
+
+
+@define
+class Lab:
+    """pve3 is dead."""
+
+    nodes: dict
+    view: ClusterView
+    storages: dict
+    backups: list
+    hangs: str = "nothing hangs"
+    refuses: str = ""
+
+    def answer(self, name, data, nodes=None):
+        for node in nodes or self.nodes:
+            text = json.dumps(data, separators=(",", ":"), sort_keys=True)
+            self.nodes[node].put(f"api/{name.replace('/', '_')}", text)
+
+    def put(self, path, text):
+        for node in self.nodes.values():
+            node.put(path, text)
+
+    def has(self, storage, *names, nodes=None):
+        self.answer(f"storage/{storage}/contentjson", [{"volid": f"{storage}:{one}"} for one in names], nodes)
+
+    def backup(self, hours, config, kind="qemu", storage="nas", **row):
+        volume = f"{storage}:backup/vzdump-{kind}-100-{hours}.zst"
+        self.backups.append(
+            {"ctime": NOW - hours * 3600, "notes": '"size":0', "size": 9, "volid": volume} | row
+        )
+        self.answer(f"storage/{storage}/contentbackup", self.backups)
+        if config:
+            self.answer(f"vzdump/extractconfig{volume}", config)
+        return volume
+
+    def replicate(self, *datasets):
+        self.view = evolve(self.view, jobs=[JOB])
+        names = " ".join(f"{one}@__replicate_100-0_{NOW - 300}__" for one in datasets)
+        self.nodes["pve2"].program("zfs", f"printf '%s\\n' {names}")
+
+    async def run(self, node, command):
+        if node == self.refuses:
+            raise SshFailed("connection refused")
+        if command.endswith(f" {self.hangs}"):
+            await trio.sleep_forever()
+        return await self.nodes[node].run(command)
+
+    async def fates(self, *configs, kind="qemu-server", node="pve3", **more):
+        self.answer("/storagejson", [{"storage": name, **one} for name, one in self.storages.items()])
+        for vmid, config in enumerate(configs, 100):
+            self.put(f"etc/pve/nodes/{node}/{kind}/{vmid}.conf", config)
+        dead = DeadNode(OLD, None, frozenset({"10.0.0.3"}))
+        return await read_fates(self.run, self.view, "pve3", [100], dead=dead, **more)
+
+    async def fate(self, config, **more):
+        [found] = await self.fates(config, **more)
+        return found
+
+
+@pytest.fixture
+def lab(tmp_path):
+    nodes = {name: FakeRoot(tmp_path / name) for name in ("pve1", "pve2", "pve3")}
+    for name, node in nodes.items():
+        for program, body in {
+            "hostname": f"echo {name}.example.org",
+            "pvesh": PVESH,
+            "zfs": "",
+            "findmnt": "echo ext4",
+        }.items():
+            node.program(program, body)
+    lab = Lab(nodes, ClusterView(at=SURVEY.at, cluster=cluster(3, 3)), dict(STORAGES), [])
+    lab.has("nas", "vm-100-disk-0")
+    lab.answer("storage/nas/contentbackup", [])
+    return lab
+
+
+@pytest.mark.parametrize(
+    ("storage", "has", "fate", "words"),
+    [
+        ({}, {"pve1": ["a"]}, "shared", "found on shared storage"),
+        ({}, {"pve1": ["b"]}, "lost", "is not on its storage"),
+        ({}, {}, "unknown", "storage is not online"),
+        ({"server": "10.0.0.3"}, {"pve1": ["a"]}, "unknown", "pve3 was the server"),
+        ({"server": "PVE3.lan"}, {"pve1": ["a"]}, "unknown", "pve3 was the server"),
+        ({"type": "iscsi", "portal": "10.0.0.3:3260"}, {"pve1": ["a"]}, "unknown", "pve3 was the server"),
+        ({"nodes": "pve2,pve3"}, {"pve2": ["a"]}, "shared", "found"),
+        ({"nodes": "pve3"}, {"pve1": ["a"]}, "unknown", "no running node has it"),
+        ({"type": "dir", "path": "/var/lib/vz"}, {"pve1": ["a"]}, "lost", "marked as shared"),
+        ({"type": "dir", "path": "/mnt/data"}, {"pve1": []}, "unknown", "marked as shared"),
+        ({"type": "lvm", "vgname": "pve"}, {"pve1": []}, "lost", "marked as shared"),
+    ],
+)
+async def test_a_shared_disk_counts_only_if_a_survivor_finds_it(lab, storage, has, fate, words):
+    lab.storages["it"] = {"type": "nfs", "shared": 1, **storage}
+    lab.put("var/lib/vz/file", "")
+    for node, names in has.items():
+        lab.has("it", *names, nodes=[node])
+    found = await lab.fate("scsi0: it:a\n")
+    assert (found.fate, words in found.message) == (fate, True), found.message
+
+
+@pytest.mark.parametrize(("file_system", "fate"), [("nfs4", "shared"), ("fuse.mergerfs", "lost")])
+@pytest.mark.parametrize("mount", ["it:a,mp=/a", "/srv/share,mp=/a,shared=1"])
+async def test_a_directory_is_shared_if_its_file_system_is(lab, mount, file_system, fate):
+    lab.storages["it"] = {"type": "dir", "shared": 1, "path": "/srv/share"}
+    lab.has("it", "a")
+    lab.put("srv/share/file", "")
+    lab.nodes["pve1"].program("findmnt", f"echo autofs; echo {file_system}")
+    assert (await lab.fate(f"rootfs: nas:vm-100-disk-0\nmp0: {mount}\n", kind="lxc")).fate == fate
+
+
+async def test_a_storage_that_hangs_spoils_no_other_guest(lab, monkeypatch):
+    monkeypatch.setattr(probe, "ANSWER_SECONDS", 15)  # It also limits the storage that answers.
+    lab.storages["slow"] = {"type": "nfs", "shared": 1}
+    lab.hangs, lab.refuses = "slow", "pve1"
+    found = await lab.fates("scsi0: slow:a\n", "scsi0: nas:vm-100-disk-0\n")
+    assert [one.fate for one in found] == ["unknown", "shared"]
+
+
+@pytest.mark.parametrize(
+    ("device", "place"),
+    [
+        ("/dev/zvol/fast/own", "system_disk"),
+        ("/dev/pve/own", "system_disk"),
+        ("/dev/zvol/tank/own", "data_disk"),
+        ("/dev/disk/by-id/ata-WD_TANK1234-part1", "data_disk"),
+        ("/dev/disk/by-id/ata-WD_OTHER999", "unknown"),
+    ],
+)
+async def test_a_device_is_where_the_snapshot_has_it(lab, device, place):
+    assert (await lab.fate(f"scsi0: {device}\n")).guest.volumes[0].place == place
+
+
+async def test_a_replica_names_what_it_lacks_and_beats_an_older_backup(lab):
+    config = (
+        f"{UUID}scsi0: fast:vm-100-disk-0\nscsi1: fast:vm-100-disk-1,replicate=0\nscsi2: fast:vm-100-disk-2\n"
+    )
+    lab.replicate("fast/data/vm-100-disk-0", "fast/data/vm-100-disk-1", "other/vm-100-disk-2")
+    lab.backup(144, SAVED)
+    found = await lab.fate(config)
+    assert (found.fate, found.replica.node, found.backup) == ("replica", "pve2", None)
+    assert "5 min old. The replica lacks scsi1, scsi2." in found.message
+
+
+async def test_a_guest_on_a_data_disk_can_start_from_its_replica(lab):
+    lab.replicate("tank/vm-100-disk-0")
+    found = await lab.fate("scsi0: tank:vm-100-disk-0\n")
+    assert (found.fate, finding_of(found).actions) == ("kept_disk", ("replica", "rescue"))
+
+
+async def test_firmware_settings_alone_are_no_replica(lab):
+    lab.replicate("fast/data/vm-100-disk-0")
+    assert (await lab.fate("efidisk0: fast:vm-100-disk-0\nscsi0: fast:vm-100-disk-1\n")).fate == "lost"
+
+
+async def test_a_target_that_cannot_be_asked_may_have_a_replica(lab):
+    lab.replicate("fast/data/vm-100-disk-0")
+    lab.refuses = "pve2"
+    found = await lab.fate("scsi0: fast:vm-100-disk-0\n")
+    assert (found.fate, "copy on pve2" in found.message) == ("unknown", True)
+
+
+@pytest.mark.parametrize(
+    ("config", "row", "words"),
+    [
+        (SAVED, {"verification": {"state": "failed", "upid": "x"}}, "verification has failed"),
+        (SAVED, {"size": 1}, "unfinished"),
+        (SAVED, {"size": 0}, "empty"),
+        (None, {}, "cannot be read"),
+        (SAVED.replace("aaaa", "bbbb"), {}, "of another guest"),
+        (SAVED.replace(UUID, ""), {}, "nothing shows"),
+        (VM, {}, "none of the guest's disks"),
+    ],
+)
+async def test_an_unfit_backup_is_passed_over(lab, config, row, words):
+    lab.backup(1, config, **row)
+    found = await lab.fate(VM)
+    assert (found.fate, found.backup, words in found.message) == ("unknown", None, True)
+    good = lab.backup(30, SAVED, verification={"state": "ok"})
+    found = await lab.fate(VM)
+    assert (found.fate, found.backup.volume, words in found.message) == ("backup", good, True)
+
+
+@pytest.mark.parametrize(("mac", "fate"), [("01", "backup"), ("02", "unknown")])
+async def test_a_container_is_known_by_its_cards_and_its_backup_lacks_mount_points(lab, mac, fate):
+    mounts = (
+        "mp0: local-lvm:b,mp=/b\nmp1: local-lvm:c,mp=/c,backup=1\nmp2: /mnt/data/d,mp=/d\nmp3: /srv,mp=/e\n"
+    )
+    config = f"hostname: a\nnet0: name=eth0,hwaddr=BC:24:11:00:00:01\nrootfs: local-lvm:a\n{mounts}"
+    lab.backup(1, config.replace(":01", f":{mac}"), "lxc")
+    found = await lab.fate(f"{config}mp4: local-lvm:later,mp=/f,backup=1\n", kind="lxc")
+    assert found.fate == fate
+    assert ("The backup lacks mp0, mp3, mp4." in found.message) == bool(found.backup) == (fate == "backup")
+
+
+@pytest.mark.parametrize("disk", ["nas:vm-100-disk-0", "tank:vm-100-disk-1"])
+async def test_a_guest_with_a_disk_left_keeps_it(lab, disk):
+    lab.backup(1, SAVED)
+    found = await lab.fate(f"{VM}scsi1: {disk}\n")
+    assert (found.fate, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
+    assert "restores scsi0 and keeps scsi1" in found.message
+    assert restoration(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
+
+
+async def test_a_disk_that_may_have_survived_is_not_replaced_by_its_backup(lab):
+    config = f"{VM}scsi1: tank:vm-100-disk-0\n"
+    lab.backup(1, f"{config}{SAVED}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.has("local-lvm")
+    assert (await lab.fate(config)).backup is None
+    lab.has("tank")
+    assert restoration((await lab.fate(config)).guest).restored == ("scsi0", "scsi1")
+
+
+async def test_a_volume_with_its_name_on_the_target_of_a_restore_is_not_its_own(lab):
+    lab.backup(1, SAVED)
+    lab.has("local-lvm", "vm-100-disk-0")
+    found = await lab.fate(f"lock: create\n{VM}scsi1: nas:vm-100-disk-0\n", node="pve1")
+    split = restoration(found.guest, elsewhere=True)
+    assert (found.guest.is_whole, split.restored, split.kept) == (False, ("scsi0",), ("scsi1",))
+
+
+@pytest.mark.parametrize(
+    ("option", "refused"),
+    [("lower=200", False), ("enforce=1", False), ("lower=200,enforce=1", True), ("enforce=1,unique=1", True)],
+)
+async def test_the_plan_says_if_next_id_refuses_a_restore(lab, option, refused):
+    lab.backup(1, SAVED)
+    lab.put("etc/pve/datacenter.cfg", f"keyboard: de\nnext-id: {option}\n")
+    found = await lab.fate(VM)
+    assert (found.backup is None, "next-id" in found.message) == (refused, refused)
+
+
+async def test_backups_on_a_data_disk_of_the_dead_member_may_exist(lab):
+    lab.storages["dump"] = {"type": "dir", "path": "/mnt/data/dump", "content": "backup"}
+    lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
+    found = await lab.fate(VM)
+    assert (found.fate, found.guest.unsearched) == ("unknown", ["dump"])
+
+
+@pytest.mark.parametrize(("storage", "fate"), [("local-lvm", "lost"), ("tank", "kept_disk")])
+async def test_ha_can_move_a_configuration_without_its_disk(lab, storage, fate):
+    lab.view = evolve(lab.view, services=[HaService(sid="vm:100", node="pve1", state="error")])
+    lab.has(storage)
+    found = await lab.fate(f"scsi0: {storage}:a\n", node="pve1")
+    assert (found.fate, "Only its configuration" in found.message) == (fate, True)
+
+
+@pytest.mark.parametrize("status", ["running", "stopped"])
+async def test_a_guest_runs_only_if_its_node_confirms_that(lab, status):
+    listed = Guest(vmid=100, kind="qemu", node="pve1", name="", status="running")
+    lab.view = evolve(lab.view, guests=[listed])
+    lab.nodes["pve1"].program("qm", f"echo status: {status}")
+    assert (await lab.fate("scsi0: nas:vm-100-disk-0\n", node="pve1")).guest.runs == (status == "running")
+
+
+async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
+    lab.view = evolve(lab.view, cluster=cluster(3, 1, 2))
+    lab.storages["dump"] = {"type": "dir", "path": "/mnt/dump", "content": "backup,images"}
+    lab.has("local-lvm", "here")
+    lab.has("dump")
+    (lab.nodes["pve3"].root / "srv/empty").mkdir(parents=True)
+    volume = lab.backup(1, SAVED, storage="dump")
+    found = await lab.fates(
+        VM, "scsi0: local-lvm:here\nscsi1: /srv/empty\n", "scsi0: tank:a\n", "scsi0: dump:a\n"
+    )
+    assert [(one.fate, finding_of(one).actions) for one in found] == [
+        ("backup", ("restore",)),
+        ("kept_disk", ("start",)),
+        ("unknown", ()),
+        ("unknown", ()),
+    ]
+    assert (found[0].backup.volume, "/srv/empty is empty" in found[1].message) == (volume, True)
+    assert "not mounted" in found[3].message
+
+
+@pytest.mark.parametrize(
+    ("setting", "advice"),
+    [
+        ("lock: backup", "`qm unlock 100`"),
+        ("ide2: local-lvm:iso/debian.iso,media=cdrom", "`qm set 100 --ide2 none,media=cdrom`"),
+    ],
+)
+async def test_what_keeps_an_intact_guest_from_starting_is_named(lab, setting, advice):
+    found = await lab.fate(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
+    assert (found.fate, advice in found.message) == ("shared", True)
+
+
+@pytest.mark.parametrize("in_backup", ["", "mp0: /tank/photos,mp=/data\n"])
+async def test_a_container_keeps_its_bind_mounts(lab, in_backup):
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
+    lab.backup(24, container + in_backup, kind="lxc")
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.has("local-lvm")
+    lab.nodes["pve3"].put("tank/photos/a", "x")
+    found = await lab.fate(f"{container}mp0: /tank/photos,mp=/data\n", kind="lxc")
+    assert restoration(found.guest).kept == ("mp0",)
+
+
+@pytest.mark.parametrize("has_backup", [True, False])
+@pytest.mark.parametrize("left", ["tank:vm-100-disk-0", "nas:vm-100-disk-0"])
+async def test_a_guest_with_a_disk_that_is_left_gets_a_warning(lab, left, has_backup):
+    if has_backup:
+        lab.backup(24, SAVED)
+    found = await lab.fate(f"{VM}scsi1: {left}\n")
+    assert (found.backup is not None) == has_backup
+    assert f"may be left: scsi1 ({left}). Do not restore over this guest" in found.message
+
+
+async def test_a_container_on_several_storages_can_be_restored(lab):
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\nmp0: tank:subvol-100-disk-0,mp=/a,backup=1\n"
+    lab.backup(24, container, kind="lxc")
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.has("local-lvm")
+    lab.has("tank")
+    found = await lab.fate(container, kind="lxc")
+    assert (found.fate, found.backup.holds) == ("backup", {"rootfs", "mp0"})
+
+
+async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(lab):
+    lab.storages["local"] = {"type": "dir", "path": "/var/lib/vz", "content": "backup"}
+    volume = lab.backup(1, SAVED, storage="local")
+    lab.answer("storage/local/contentbackup", [], ["pve1"])
+    found = await lab.fate(VM)
+    assert (found.fate, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
+    assert "Only pve2 has it" in found.message
+    [guest], reader = await FateReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
+    assert (await evolve(reader, is_rescue=True).fate(guest, volume)).backup.volume == volume
+
+
+@pytest.mark.parametrize(("path", "is_shared"), [("mnt/pve/nas/photos", True), ("srv/photos", False)])
+async def test_a_bind_mount_of_a_shared_storage_needs_no_mark(lab, path, is_shared):
+    lab.storages["nas"] = {**STORAGES["nas"], "path": "/mnt/pve/nas"}
+    lab.put(f"{path}/file", "")
+    lab.nodes["pve1"].program("findmnt", "echo nfs4")
+    found = await lab.fate(f"rootfs: nas:vm-100-disk-0\nmp0: /{path},mp=/a\n", kind="lxc")
+    assert found.guest.is_whole == is_shared
+
+
+async def test_a_final_backup_does_not_hide_one_that_has_more_of_the_lost_disks(lab):
+    second = "scsi1: tank:vm-100-disk-1\n"
+    gone = VM + second.replace("tank", "local-lvm")
+    final = lab.backup(1, SAVED + second, notes="provd final backup of web.")
+    lab.backup(20, SAVED + second)
+    assert (await lab.fate(gone)).backup.volume == final
+    whole = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
+    found = await lab.fate(gone)
+    assert (found.backup.volume, f"{final}, because it lacks scsi1" in found.message) == (whole, True)
+    assert (await lab.fate(VM + second)).backup.volume == final
+
+
+@pytest.mark.parametrize(
+    ("root", "mount", "is_advised"),
+    [("a", "nas:b", True), ("a", "/gone", True), ("b", "nas:a", False), ("a", "tank:b", False)],
+)
+async def test_a_guest_that_can_boot_learns_how_to_start_without_what_is_gone(lab, root, mount, is_advised):
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.storages["nas"] = STORAGES["nas"] | {"content": "rootdir,backup"}
+    lab.has("nas", "a")
+    found = await lab.fate(f"rootfs: nas:{root}\nmp0: {mount},mp=/srv\n", kind="lxc")
+    assert ("`pct set 100 --delete" in found.message) == is_advised, found.message
+
+
+async def test_a_volume_that_was_excluded_lately_is_found_in_an_older_backup(lab):
+    second = "scsi1: local-lvm:vm-100-disk-1\n"
+    newest = lab.backup(1, SAVED + second)
+    lab.backup(20, SAVED + second)
+    older = lab.backup(30, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:tank:raw:\n")
+    found = await lab.fate(VM + second)
+    assert (found.backup.volume, f"{older} has scsi1" in found.message) == (newest, True)
+    only_the_second_is_lost = await lab.fate(VM.replace("local-lvm", "nas") + second)
+    assert (only_the_second_is_lost.fate, only_the_second_is_lost.backup) == ("unknown", None)
+    assert f"{older} has scsi1" in only_the_second_is_lost.message
+
+
+async def test_an_older_backup_that_does_not_open_may_have_the_lost_volume(lab):
+    second = "scsi1: local-lvm:vm-100-disk-1\n"
+    lab.backup(1, SAVED + second)
+    unread = lab.backup(20, "")
+    found = await lab.fate(VM.replace("local-lvm", "nas") + second)
+    assert (found.fate, f"{unread}, because it cannot be read" in found.message) == ("unknown", True)
+
+
+async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
+    both = f"{VM}scsi1: local-lvm:vm-100-disk-1\nscsi2: local-lvm:vm-100-disk-2\n"
+    maps = [f"#qmdump#map:scsi{slot}:drive-scsi{slot}:local-lvm:raw:\n" for slot in range(3)]
+    final = lab.backup(1, both + maps[0] + maps[1], notes="provd final backup of web.")
+    older = lab.backup(30, both + maps[0] + maps[2])
+    found = await lab.fate(both)
+    assert (found.backup.volume, f"{older} has scsi2" in found.message) == (final, True)
+
+
+async def test_an_older_backup_does_not_beat_the_replica_with_a_disk_that_is_dropped(lab):
+    second = "scsi1: local-lvm:vm-100-disk-1,replicate=0\n"
+    lab.backup(700, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:local-lvm:raw:\n")
+    lab.replicate("fast/data/vm-100-disk-0")
+    guest = (await lab.fate(VM.replace("local-lvm", "fast") + second)).guest
+    assert (better_replica(guest), better_replica(guest, ["scsi1"]).node) == (None, "pve2")

@@ -1,0 +1,40 @@
+"""A start is only offered if the node has all that the guest needs."""
+
+import re
+
+import pytest
+from attrs import evolve
+
+from cluster.dead_node.test_guests import lab  # noqa: F401
+from provd.domain.guests.guest_orders import GuestAction, finding_of
+from provisioning.preflight.test_checks import cluster
+
+
+async def look(site, line):
+    site.view = evolve(site.view, cluster=cluster(3))
+    site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
+    site.nodes["pve3"].program("mountpoint", "exit 32")
+    return finding_of(await site.fate(f"rootfs: nas:vm-100-disk-0\n{line}\n", kind="lxc"))
+
+
+@pytest.mark.parametrize(
+    ("line", "advice"),
+    [
+        ("lxc.mount.entry: /mnt/data/a a none bind,create=dir", "Mount its disk"),
+        ("lxc.mount.entry: /run/agent a none bind,create=dir", "Start the service"),
+        ("lxc.mount.entry: /srv/key a none bind,create=file", "Put it back"),
+        ("dev0: /dev/ttyUSB0", "Connect that device"),
+        ("net0: name=eth0,bridge=vmbr7", "another bridge"),
+    ],
+)
+async def test_only_a_lost_directory_is_created_again(lab, line, advice):  # noqa: F811
+    found = await look(lab, line)
+    assert (found.actions, advice in found.message, "mkdir" in found.message) == ((), True, False)
+    assert found.accepts(GuestAction.START)
+
+
+async def test_the_advised_command_leads_to_a_start(lab):  # noqa: F811
+    line, node = r"lxc.mount.entry: /srv/my\040share a none bind,create=dir", lab.nodes["pve3"]
+    [command] = re.findall("`(.*)`", (await look(lab, line)).message)
+    await node.run(command.replace("/srv", f"{node.root}/srv"))
+    assert (await look(lab, line)).actions == ("start",)

@@ -1,0 +1,92 @@
+"""Which volume of a backup goes where."""
+
+from datetime import UTC, datetime
+
+import pytest
+
+from provd.cluster.guests.restore_volumes.recipe import for_container, for_machine
+from provd.cluster.guests.restore_volumes.slots import backup_of
+from provd.domain.errors import ClusterFailed
+from provd.proxmox.read.backups import BackupContent, ListedBackup
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import StoredGuest
+
+ARCHIVE = "nas:backup/a b.tar.zst"
+MACHINE = "scsi0: ssd:vm-101-disk-0,size=8G\nscsi1: tank:vm-101-disk-0,size=3T\n"
+CONTAINER = "rootfs: ssd:vm-101-disk-0,size=8G\nmp0: tank:subvol-101-disk-0,mp=/srv,backup=1,size=3T\n"
+
+
+def opened(today, saved=None, volume=ARCHIVE):
+    """The guest, and a backup of all disks in `saved`."""
+    now, then = (GuestConfig.parse(text.replace("\n", "\t")) for text in (today, saved or today))
+    kind = "lxc" if "rootfs" in today else "qemu"
+    guest = StoredGuest(vmid=101, kind=kind, node="pve3", config=now, checksum="1 2")
+    listed = ListedBackup(volume=volume, kind=kind, vmid=101, at=datetime.fromtimestamp(0, UTC), defect="")
+    held = frozenset(one.key for one in then.volumes() if not one.is_cdrom)
+    return guest, backup_of(guest, listed, BackupContent(then, held))
+
+
+@pytest.mark.parametrize(
+    ("saved", "today", "slots"),
+    [
+        ("sata0: s:a", "scsi0: s:a", ["scsi0"]),
+        ("scsi0: s:a", "scsi0: other:b", ["scsi0"]),
+        ("scsi0: s:a", "scsi0: s:new\nscsi1: s:a", ["scsi1"]),
+        (
+            "scsi0: s:a,size=1G\nscsi1: s:b,size=2G",
+            "scsi0: s:b,size=2G\nscsi1: s:a,size=1G",
+            ["scsi1", "scsi0"],
+        ),
+        (
+            "scsi0: s:a,size=1G\nscsi1: s:b,size=2G",
+            "scsi0: s:b,size=1G\nscsi1: s:a,size=2G",
+            ["scsi0", "scsi1"],
+        ),
+        ("efidisk0: s:b\nsata0: s:a", "efidisk0: s:a\nscsi0: s:b", ["efidisk0", ""]),
+        ("rootfs: s:a\nmp0: s:b,mp=/b", "rootfs: t:a\nmp0: s:c,mp=/c\nmp1: /b,mp=/b/", ["rootfs", "mp1"]),
+        ("rootfs: s:a\nmp0: s:b,mp=/b", "rootfs: s:a\nmp0: s:c,mp=/c", ["rootfs", ""]),
+    ],
+)
+def test_a_volume_is_known_again_in_another_slot(saved, today, slots):
+    assert [one.slot for one in opened(today, saved)[1].volumes] == slots
+
+
+@pytest.mark.parametrize(
+    ("volume", "inner", "spare"),
+    [
+        (ARCHIVE, "/srv2", "ssd:0.0625"),
+        (ARCHIVE, "/srv/db", "tank:3072.0"),
+        ("pbs:backup/ct/101/x", "/db", "tank:3072.0"),
+    ],
+)
+def test_a_mount_point_that_has_survived_is_not_unpacked_if_that_can_be_avoided(volume, inner, spare):
+    guest, backup = opened(f"{CONTAINER}mp1: ssd:vm-101-disk-1,mp={inner},size=1G", volume=volume)
+    words = for_container(guest, backup, {"rootfs": "ssd", "mp1": "ssd"}).words
+    assert words[-2:] == ["--mp0", f"{spare},mp=/srv"]
+    assert ("TAR_OPTIONS=--anchored '--exclude=./srv/*'" in words) == spare.startswith("ssd")
+
+
+def test_a_machine_needs_one_storage_if_those_of_its_backup_do_not_fit():
+    assert "--storage" not in for_machine(*opened(MACHINE), {"scsi0": "ssd"}, []).words
+    moved = for_machine(*opened(MACHINE), {"scsi0": "other"}, [])
+    assert (moved.words[-2:], moved.moves, moved.spare) == (
+        ["--storage", "tank"],
+        {"scsi0": "other"},
+        ["scsi1"],
+    )
+
+
+@pytest.mark.parametrize("disk", ["/dev/sdb", "iscsi:0.0.1.scsi-36"])
+def test_no_spare_copy_goes_to_a_device(disk):
+    guest, backup = opened(MACHINE.replace("tank:vm-101-disk-0", disk))
+    assert for_machine(guest, backup, {"scsi0": "ssd"}, []).words[-2:] == ["--storage", "ssd"]
+
+
+def test_a_cloud_init_drive_that_has_survived_is_avoided():
+    drive = "tank:vm-101-cloudinit"
+    guest, backup = opened(f"{MACHINE}ide2: {drive},media=cdrom")
+    assert "ide2" in for_machine(guest, backup, {"scsi0": "ssd"}, []).taken
+    beside = for_machine(guest, backup, {"scsi0": "ssd"}, [drive])
+    assert (beside.words[-1], beside.spare) == ("ssd", ["scsi1", "ide2"])
+    with pytest.raises(ClusterFailed, match=f"pvesm free {drive}"):
+        for_machine(guest, backup, {"scsi0": "tank"}, [drive])

@@ -1,0 +1,47 @@
+"""A replacement restores no older backup than its plan has shown."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from attrs import evolve
+
+from cluster.dead_node.test_guests import SAVED, VM, cluster
+from cluster.dead_node.test_guests import lab as lab
+from operations.step_lab import context_on
+from provd.cluster.guests.backup_age import require_planned_age
+from provd.domain.errors import ClusterFailed
+from provd.domain.guests.guest_orders import finding_of
+from provd.domain.guests.recovery_options import Backup
+from provd.domain.operations import Kind
+from provd.domain.recovery.replace import GuestRestore, Replacement, ShownBackup
+from provd.store.recovery import replace
+from web.conftest import parts as parts
+
+SHOWN = datetime(2026, 1, 1, tzinfo=UTC)
+
+
+def backup(volume, hours):
+    return Backup(volume, SHOWN + timedelta(hours=hours), frozenset())
+
+
+async def test_only_the_owner_can_order_an_older_backup(parts):
+    context = await context_on(parts, None)
+    restore = GuestRestore(vmid=100, shown=ShownBackup("nas:shown", int(SHOWN.timestamp())))
+    plan = Replacement(server_type="node", restores=(restore,))
+    await parts.store.write(lambda db: replace.put(db, context.operation.id, plan))
+    with pytest.raises(ClusterFailed, match=r"nas:shown.*usb:old.*provd host guests pve1"):
+        require_planned_age(context, 100, backup("usb:old", -2))
+    require_planned_age(context, 100, backup("usb:new", 2))
+    require_planned_age(context, 100, backup("nas:shown", -2))
+    require_planned_age(context, 101, backup("usb:old", -2))
+    ordered = evolve(context, operation=evolve(context.operation, kind=Kind.GUESTS))
+    require_planned_age(ordered, 100, backup("usb:old", -2))
+
+
+async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.storages["silent"] = lab.storages["nas"]
+    lab.has("local-lvm")
+    older = lab.backup(30, SAVED)
+    found = await lab.fate(VM)
+    assert (found.backup.volume, "restore" in finding_of(found).actions) == (older, True)

@@ -1,0 +1,26 @@
+"""Whether the other nodes are off, when no node of the cluster answers."""
+
+from datetime import UTC, datetime
+
+from attrs import evolve
+
+from provd.cluster.last_node.facts import LastNode, others_are_off
+from provd.domain.checks import Result
+from provd.domain.recovery.last_node import Revival
+from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
+from provd.host_os.config_backup.tar import Entry
+
+LAST = LastNode(
+    files=ClusterFiles({"corosync.conf": Entry.of("cluster_name: lab\nname: pve1\nname: pve2\n")}),
+    saved_at=datetime(2026, 1, 1, tzinfo=UTC),
+    revival=Revival(cluster="lab", snapshot_id=1, others={"pve2": "127.0.0.2"}),
+    running=[],
+    powered=[],
+)
+
+
+def test_a_node_that_has_power_blocks_despite_the_word_of_the_operator():
+    assert others_are_off(LAST, "pve1", has_word=True).result is Result.WARNING
+    check = others_are_off(evolve(LAST, powered=["pve2"]), "pve1", has_word=True)
+    assert (check.result, check.final) == (Result.BLOCKED, False)
+    assert check.message == "A power driver reports that pve2 is on."

@@ -1,0 +1,141 @@
+"""What a renewal does next, over complete histories with random outcomes."""
+
+from datetime import UTC, datetime, time, timedelta
+
+import pytest
+from attrs import evolve
+from hypothesis import given
+from hypothesis import strategies as st
+
+from provd.domain.cluster.cluster import Cluster, HaService, Node, Survey
+from provd.domain.errors import Invalid
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.updates.rollout import (
+    Finish,
+    Pause,
+    Rebuild,
+    Renewal,
+    Turn,
+    Wait,
+    Window,
+    expected_end,
+    next_step,
+)
+from provd.updates.rollout_checks import troubles, worsened
+
+EVENING = datetime(2026, 5, 4, 20, tzinfo=UTC)
+
+
+def renewal_of(count: int, window: Window | None = None) -> Renewal:
+    turns = tuple(Turn(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
+    return Renewal(started_by="alice", started_at=EVENING, window=window, turns=turns)
+
+
+def with_operation(renewal: Renewal, host_id: HostId, outcome: Outcome | None) -> Renewal:
+    operation = Operation(
+        id=OperationId(1),
+        host_id=host_id,
+        hostname="",
+        kind=Kind.REBUILD,
+        started_by="alice",
+        started_at=EVENING,
+        outcome=outcome,
+    )
+    turns = (evolve(one, operation=operation) if one.host_id == host_id else one for one in renewal.turns)
+    return evolve(renewal, turns=tuple(turns))
+
+
+@given(
+    st.integers(1, 7),
+    st.lists(st.sampled_from(Outcome), max_size=20),
+    st.sampled_from([None, Window(time(22), time(6)), Window(time(1), time(2))]),
+)
+def test_hosts_are_rebuilt_one_at_a_time(count: int, outcomes: list[Outcome], window: Window | None) -> None:
+    """Only within the window, in order, and never again after a success. A failure pauses it."""
+    renewal, at, rebuilt = renewal_of(count, window), EVENING, []
+    while (step := next_step(renewal, at)) != Finish():
+        if isinstance(step, Wait):
+            assert step.until is not None
+            assert step.until > at
+            at = step.until
+            continue
+        assert isinstance(step, Rebuild)
+        assert window is None or window.includes(at)
+        host_id = step.turn.host_id
+        renewal = with_operation(renewal, host_id, None)
+        assert next_step(renewal, at) == Wait()
+        outcome = outcomes.pop(0) if outcomes else Outcome.DONE
+        renewal, at = with_operation(renewal, host_id, outcome), at + timedelta(minutes=50)
+        if outcome is Outcome.DONE:
+            rebuilt.append(host_id)
+            continue
+        paused = next_step(renewal, at)
+        assert isinstance(paused, Pause)
+        assert next_step(evolve(renewal, paused=paused.reason), at) == Wait()
+        renewal = evolve(
+            renewal,
+            turns=tuple(
+                evolve(one, operation=None) if one.host_id == host_id else one for one in renewal.turns
+            ),
+        )
+    assert rebuilt == [turn.host_id for turn in renewal.turns]
+
+
+@pytest.mark.parametrize("text", ["22-6", "24:00-01:00", "22:00-22:00", "soon"])
+def test_bad_windows_are_refused(text: str) -> None:
+    with pytest.raises(Invalid):
+        Window.parse(text)
+
+
+def test_the_expected_end_respects_the_window() -> None:
+    """Two rebuilds start on this night, the third one on the next."""
+    renewal = renewal_of(4, Window.parse("22:00-23:00"))
+    end = expected_end(renewal, EVENING, timedelta(), [1800, 3600, 600])
+    assert end == EVENING.replace(hour=22, minute=10) + timedelta(days=1)
+
+
+def survey(**changes: object) -> Survey:
+    nodes = tuple(Node(name=f"pve{number}", nodeid=number, online=True) for number in (1, 2, 3))
+    healthy = Survey(
+        at=EVENING,
+        asked="pve1",
+        release="9.2",
+        cluster=Cluster(name="lab", version=3, quorate=True, nodes=nodes),
+        guests=(),
+        ha_services=(HaService(sid="vm:100", node="pve1", state="started"),),
+        ha_maintenance=frozenset(),
+        ha_rules=(),
+        replication=(),
+        storages=(),
+        ceph_nodes=frozenset(),
+        certificates=(),
+    )
+    return evolve(healthy, **changes)
+
+
+def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
+    healthy = survey()
+    third = Turn(host_id=HostId(3), hostname="pve3")
+    assert worsened(healthy, (), third, ()) == []
+    assert healthy.cluster is not None
+    one_off = (evolve(healthy.cluster.nodes[0], online=False), *healthy.cluster.nodes[1:])
+    for changes in (
+        {"cluster": None},
+        {"ha_services": None},
+        {"cluster": evolve(healthy.cluster, qdevice_votes=1, qdevice_online=False)},
+        {"cluster": evolve(healthy.cluster, quorate=False)},
+        {"cluster": evolve(healthy.cluster, nodes=one_off)},
+        {"ha_maintenance": frozenset({"pve2"})},
+        {"ha_services": (HaService(sid="vm:100", node="pve1", state="migrate"),)},
+    ):
+        worse = survey(**changes)
+        assert len(worsened(worse, (), evolve(third, is_retry=True), ())) == 1
+        assert worsened(worse, {one.key for one in troubles(worse)}, third, ()) == []
+
+
+def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
+    frozen = (HaService(sid="vm:100", node="pve1", state="freeze"),)
+    left, turn = survey(ha_maintenance={"PVE3"}, ha_services=frozen), Turn(host_id=HostId(3), hostname="pve3")
+    assert len(worsened(left, (), turn, ())) == 2
+    assert worsened(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []

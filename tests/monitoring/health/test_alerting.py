@@ -1,0 +1,123 @@
+"""When a concern is notified, and what an acceptance changes."""
+
+from collections.abc import AsyncIterator
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from attrs import evolve
+from trio.testing import MockClock
+
+from provd.admin.settings.layers import load_file
+from provd.domain.activity import Event
+from provd.domain.errors import Conflict, NotFound
+from provd.domain.health import Contact, Reading, Status
+from provd.domain.notifications import TOPICS
+from provd.monitoring.health.alerting import Judge
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Finding, Unseen, of_nodes
+from provd.store import activity
+from provd.store.database import now
+from provd.store.monitoring import node_readings
+from provd.web.app import create_app
+from provd.web.daemon_parts import Parts
+from provd.wiring import open_parts
+from web.page_lab import config_in, register
+
+PINNED = Concern(
+    name="pinned", message="It is pinned.", action=CHECK_CLUSTER, facts=frozenset("a"), can_accept=True
+)
+WORSE = evolve(PINNED, facts=frozenset("ab"))
+
+
+class Lab:
+    def __init__(self, parts: Parts, clock: MockClock) -> None:
+        self.parts, self.clock, self.judge = parts, clock, parts.judge
+
+    def restart(self) -> None:
+        self.judge = Judge(self.parts.fleet, self.parts.node_watch.reports)
+
+    async def lasts(self, *found: Finding, minutes: int = 10) -> list[str]:
+        """The events that are notified meanwhile."""
+        _, before = self.parts.store.read(activity.bounds)
+        for _ in range(minutes):
+            await self.judge.judge(lambda: found)
+            self.clock.jump(60)
+        rows = self.parts.store.read(lambda db: activity.with_events(db, before, TOPICS, 10))
+        return [one.event for one in rows]
+
+    async def sees(self, **readings: Reading) -> list[Finding]:
+        await self.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+        return list(of_nodes(self.parts.node_watch.reports().values()))
+
+
+@pytest.fixture
+async def lab(tmp_path: Path, mock_clock: MockClock) -> AsyncIterator[Lab]:
+    config = load_file(config_in(tmp_path), {"STATE_DIRECTORY": str(tmp_path / "state")})
+    async with open_parts(config, {}) as parts:
+        yield Lab(parts, mock_clock)
+
+
+async def test_each_turn_is_notified_once_across_restarts(lab: Lab, mock_clock: MockClock) -> None:
+    assert await lab.lasts(PINNED, minutes=4) + await lab.lasts() == []
+    assert await lab.lasts(PINNED) == [Event.CONCERN_BEGAN]
+    lab.restart()
+    assert await lab.lasts(minutes=5) == [], "provd has not looked yet"
+    assert await lab.lasts(evolve(PINNED, message="Other words.")) == []
+    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    assert await lab.lasts(minutes=1) + await lab.lasts(WORSE) + await lab.lasts(PINNED) == []
+    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    assert await lab.lasts(Unseen(name="pinned")) == []
+    assert [one.concern for one in lab.judge.standing([])] == ["pinned"]
+    assert await lab.lasts() == [Event.CONCERN_ENDED]
+    assert await lab.lasts(evolve(PINNED, event=Event.SNAPSHOT_FAILS)) == [Event.SNAPSHOT_FAILS]
+
+
+async def test_restarts_do_not_renew_a_grace_for_ever(lab, mock_clock, monkeypatch):
+    patient = evolve(PINNED, grace=timedelta(hours=20))
+    for hours, expected in ((0, []), (12, []), (25, [Event.CONCERN_BEGAN]), (50, [])):
+        monkeypatch.setattr(
+            "provd.monitoring.health.alerting.now", lambda hours=hours: now() + timedelta(hours=hours)
+        )
+        lab.restart()
+        assert await lab.lasts(minutes=1) + await lab.lasts(patient) == expected
+
+
+async def test_a_dead_node_raises_and_solves_nothing_else(lab: Lab, mock_clock: MockClock) -> None:
+    known = evolve(PINNED, host=await register(lab.parts, "pve1"))
+    assert await lab.lasts(known) == [Event.CONCERN_BEGAN]
+    dead = await lab.sees(pve1=Reading(contact=Contact.OFFLINE, announced=Status.OFFLINE, quorate=False))
+    assert await lab.lasts(*dead, evolve(known, name="other"), minutes=90) == []
+    alone = await lab.sees(pve1=Reading(contact=Contact.ONLINE, pools_at=now(), quorate=False))
+    assert await lab.lasts(*alone) == [Event.CONCERN_ENDED, Event.CONCERN_BEGAN]
+
+
+async def test_an_accepted_condition_returns_if_it_is_worse_or_new(lab: Lab, mock_clock: MockClock) -> None:
+    with pytest.raises(Conflict):
+        await lab.judge.accept("pinned", [evolve(PINNED, can_accept=False)], "anna")
+    await lab.judge.accept("pinned", [PINNED], "anna")
+    lab.restart()
+    assert await lab.lasts(PINNED) + await lab.lasts(Unseen(name="pinned")) == []
+    assert lab.judge.standing([]) == []
+    found = [lab.judge.acceptance_of(one) for one in (PINNED, WORSE, evolve(PINNED, is_urgent=True))]
+    assert [one and one.by for one in found] == ["anna", None, None]
+    assert await lab.lasts(WORSE) == [Event.CONCERN_WORSE]
+    with pytest.raises(NotFound):
+        await lab.judge.reopen("pinned", "anna")
+    await lab.judge.accept("pinned", [WORSE], "anna")
+    assert await lab.lasts() == []
+    assert await lab.lasts(PINNED) == [Event.CONCERN_BEGAN]
+
+
+async def test_page_status_and_metrics_agree_on_an_acceptance(lab: Lab, mock_clock: MockClock) -> None:
+    await lab.sees(pve1=Reading(contact=Contact.ONLINE, pools_error="it is <b>mute"))
+    client, body = create_app(lab.parts).test_client(), {"id": "unknown:pve1"}
+    for decision, is_open in (("accept", False), ("reopen", True)):
+        assert (await client.post(f"/api/health/{decision}", json={"id": "other"})).status_code == 404
+        assert (await client.post(f"/api/health/{decision}", json=body)).status_code == 200
+        status = await (await client.get("/api/status")).get_json()
+        page, metrics = [await (await client.get(one)).get_data(True) for one in ("/", "/metrics")]
+        assert ("unknown" in [one["name"] for one in status["problems"]]) is is_open
+        assert body["id"] in [one["id"] for one in status["health"]["attention" if is_open else "accepted"]]
+        assert ('data-concern="unknown"' in page, 'id="accepted"' in page) == (is_open, not is_open)
+        assert "<b>mute" not in page
+        assert f'provd_concern{{name="unknown",subject="pve1"}} {is_open:.1f}' in metrics

@@ -1,0 +1,181 @@
+"""Each duty that the daemon registers fails, hangs and is skipped. A new one needs no test here.
+
+The faults take the place of the work, also for a loop of its own. tests/year runs the real work.
+"""
+
+from datetime import timedelta
+from functools import partial
+from pathlib import Path
+
+import pytest
+import trio
+from attrs import evolve
+
+from duty_clock import clock as clock
+from provd import daemon
+from provd.domain.activity import Event
+from provd.domain.background_jobs import Verdict
+from provd.domain.errors import SshFailed
+from provd.domain.health import Contact, Reading
+from provd.domain.lifecycle import State
+from provd.domain.notifications import TOPICS
+from provd.domain.updates.packages import Updates
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Unseen
+from provd.monitoring.health.overdue import LONGEST_OPERATION, of_duties
+from provd.monitoring.health.self_checks import THREADS
+from provd.store import activity
+from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.scheduler import run_duty
+from provd.store.database import now
+from provd.store.monitoring import node_readings
+from provd.updates.pending import UPDATES, PendingUpdates
+from provd.web.app import create_app
+from provd.web.monitoring.health import findings_of
+from web.conftest import parts as parts
+from web.page_lab import get, host_in
+
+MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
+MANUAL = Path(__file__).parents[3] / "deploy/docs/monitoring.md"
+
+
+async def fail(_):
+    raise SshFailed("no route to <b>")
+
+
+async def hang(_):
+    await trio.sleep_forever()
+
+
+async def succeed(_):
+    pass
+
+
+@pytest.fixture
+async def registered(clock, parts):
+    """They are taken off the list, so that a test can add one at a time."""
+    daemon.add_duties(parts, None)
+    found, parts.fleet.duties.assignments = parts.fleet.duties.assignments, {}
+    return found
+
+
+async def notified(parts, clock, concern_id):
+    """The events that follow when the present state lasts."""
+    _, seen = parts.store.read(activity.bounds)
+    for _ in range(2):
+        await parts.judge.judge(partial(findings_of, parts))
+        await clock.run(HOUR, 4)
+    rows = parts.store.read(lambda db: activity.after(db, seen, 100))
+    return [one.event for one in rows if one.concern == concern_id]
+
+
+@pytest.mark.parametrize("fault", [fail, hang, None], ids=["fails", "hangs", "is skipped"])
+async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, clock, fault):
+    await host_in(parts, State.READY)
+    client, duties = create_app(parts).test_client(), parts.fleet.duties
+
+    async def text(path):
+        return await (await client.get(path)).get_data(as_text=True)
+
+    assert {"snapshots", "updates", "watch", "judge"} < registered.keys()
+    for name, real in registered.items():
+        duty, began = real.duty, now()
+        # With this subject, the reports of the real judge are no success of the one that fails here.
+        broken = Assignment(duty, fault, lambda: ["pve1"], pause=real.pause)
+        duties.assignments = {name: broken}
+        assert [one.verdict for one in duties.standings()] == [Verdict.ON_TIME], name
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(run_duty, parts.fleet, broken)
+            await clock.run(duty.overdue_after + MINUTE, 4)
+            duties.standings()
+            await clock.run(duty.catch_up + MINUTE, 2)
+            assert await notified(parts, clock, f"{name}:pve1") == [duty.event], name
+            nursery.cancel_scope.cancel()
+        assert now() - began <= 3 * DAY, name
+        assert duty.event in TOPICS, name
+
+        status = await (await client.get("/api/status")).get_json()
+        [concern] = [one for one in status["health"]["attention"] if one["id"] == f"{name}:pve1"]
+        assert [one["message"] for one in status["problems"]].count(concern["message"]) == 1, name
+        assert ("no route to <b>" in concern["message"]) is (fault is fail), name
+        health = await client.get("/healthz")
+        assert name in (await health.get_json())["problems"]
+        assert health.status_code == (503 if duty.is_vital else 200), name
+        assert f'provd_concern{{name="{name}",subject="pve1"}} 1.0' in await text("/metrics")
+        assert f'data-concern="{name}"' in await text("/")
+        if fault is fail:
+            assert (await client.get(concern["action"]["href"].partition("#")[0])).status_code == 200, name
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(run_duty, parts.fleet, evolve(broken, work=succeed))
+            await clock.run(duty.retry + HOUR, 4)
+            assert duties.record(duty, "pve1").succeeded_at is not None, name
+            nursery.cancel_scope.cancel()
+        for _ in range(2):
+            await clock.run(5 * MINUTE)
+            await duties.report(duty, "pve1")
+            await parts.judge.judge(partial(findings_of, parts))
+        [last] = parts.store.read(lambda db: activity.latest(db, 1))
+        assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
+
+
+async def test_each_duty_has_time_to_succeed_and_is_in_the_manual(registered, clock):
+    for name, one in registered.items():
+        assert one.duty.every < one.duty.overdue_after, name
+        assert one.pause < one.duty.catch_up.total_seconds(), name
+        assert f"`{name}`" in MANUAL.read_text(), name
+
+
+async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clock, nursery):
+    parts.fleet.duties.add(registered[THREADS.name])
+    nursery.start_soon(run_duty, parts.fleet, registered[THREADS.name])
+    limiter = trio.to_thread.current_default_thread_limiter()
+    limiter.total_tokens = 1
+    async with limiter:
+        await clock.run(15 * MINUTE, 30)
+        assert (await get(parts, "/healthz")).status_code == 503
+    await clock.run(5 * MINUTE, 10)
+    assert (await get(parts, "/healthz")).status_code == 200
+
+
+async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
+    host, duties = await host_in(parts, State.READY), parts.fleet.duties
+    duties.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
+
+    errors = ["401 Unauthorized"]
+
+    async def answer(*_, **__):
+        return Updates(repository_errors=tuple(errors))
+
+    def kinds(*others):
+        return [type(one) for one in of_duties(duties.standings(), [host], others)]
+
+    monkeypatch.setattr(PendingUpdates, "_ask", answer)
+    for expected in ([], [], [Unseen], [Concern]):
+        await parts.pending_updates.ask(host)
+        assert kinds() == expected
+        await clock.run(DAY)
+    assert kinds(
+        Concern(name="no_updates", message="", action=CHECK_CLUSTER, subject="401", facts=frozenset({"pve1"}))
+    ) == [Unseen]
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.OFFLINE)})
+    )
+    assert kinds() == [Unseen]
+
+    errors.clear()
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
+    )
+    assert kinds() == [Concern]
+    await parts.pending_updates.ask_all([host])  # The advised command does this.
+    assert kinds() == []
+
+
+async def test_an_operation_is_no_excuse_for_ever(parts, registered, clock):
+    await host_in(parts, State.INSTALLING)
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
+    )
+    assert await notified(parts, clock, "stalled:pve1") == []
+    await clock.run(LONGEST_OPERATION)
+    assert await notified(parts, clock, "stalled:pve1") == [Event.CONCERN_BEGAN]

@@ -1,0 +1,50 @@
+"""The owner gives up only the copies that provd has named, and nothing else with them."""
+
+import re
+
+import pytest
+from attrs import evolve
+
+from provd.cluster.ok_to_stop.unavailable import Away
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.cluster.config_backup import NodeFacts
+from provd.domain.disks.contents import ZFS, Content
+from provd.domain.hosts import HostOptions, Mac
+from provd.domain.operations import Kind
+from provd.operations.unfinished import dismiss
+from provd.provisioning.callbacks.disk_reports import _lost_copies
+from provd.recovery.replace.checks import copies
+from provd.recovery.replace.facts import ReplacementFacts
+from provd.store import hosts, operations, unfinished_steps
+from provd.store.host_os import config_backup
+from provisioning.preflight.test_checks import GOOD, host
+from recovery.replace.test_checks import dead
+from web.conftest import parts as parts
+
+TANK = Disk(device="/dev/sdb", serial="TANK01", contents=(Content(ZFS, "tank"),))
+
+
+async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts):
+    def give_up(change):
+        db = change.db
+        one = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
+        unfinished_steps.set_aside(db, one.id, 103, [], "It is set aside.")
+        operation = operations.open_(db, one, Kind.REPLACE, "a test", change.at)
+        config_backup.pin(db, one.id, config_backup.add(db, one.id, operation.id, NodeFacts(), change.at))
+        dismiss(change, one.id, unfinished_steps.set_aside_step(103), "a test")
+        return unfinished_steps.of(db, one.id), config_backup.pinned(db, one.id) is not None
+
+    assert await parts.fleet.change(give_up) == ([], True)
+
+
+def test_the_refusal_of_a_disk_names_each_copy():
+    [refusal] = _lost_copies(host(), [103, 104], [TANK])
+    assert re.findall(r"--dismiss (\w+)", refusal) == ["replication_103", "replication_104"]
+
+
+@pytest.mark.parametrize("name", ["TANK01", "/dev/sda", "largest", "NEWDISK1"])
+def test_only_a_stable_name_shows_that_a_disk_is_not_the_one_with_the_copy(monkeypatch, name):
+    monkeypatch.setattr(ReplacementFacts, "old_disks", [TANK])
+    away = Away(set_aside=frozenset({(host().hostname, 103)}))
+    check = copies(evolve(dead(disks=(name,)), newcomer=evolve(GOOD, away=away)))
+    assert (check is None) == (name == "NEWDISK1")

@@ -1,0 +1,109 @@
+"""An answer to the question about disks does not erase what a guest still needs."""
+
+from contextlib import nullcontext
+from datetime import timedelta
+from types import SimpleNamespace
+
+import pytest
+from attrs import evolve
+
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.contents import LVM, Content
+from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.errors import Conflict
+from provd.domain.guests.final_backup import Sitter
+from provd.domain.hosts import HostOptions, Mac
+from provd.domain.lifecycle import Fact, State
+from provd.domain.operations import UNEXPLAINED, Kind, Outcome
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
+from provd.provisioning.callbacks.disk_reports import DiskReports
+from provd.recovery.failback.record import give_up
+from provd.store import hosts, operations
+from provd.store.baremetal import disk_selections
+from provd.store.change_signal import ChangeSignal
+from provd.store.guests import final_backup
+from provd.store.host_changes import Fleet
+from provd.store.recovery import failback
+
+PHOTOS = OldVolume(key="mp0", name="data:vm-101-disk-0")
+ROOT = OldVolume(key="rootfs", name="local-lvm:vm-101-disk-0", may_be_dead=True)
+DATA = Disk(device="/dev/sda", serial="DATA01", contents=(Content(LVM, "data"),))
+SECOND_HAND = Disk(device="/dev/sdb", serial="USED01", contents=(Content("ntfs"),))
+
+
+async def question(store, spared, other=SECOND_HAND):
+    def begin(change):
+        db, at = change.db, change.at
+        host = hosts.register(db, "pve3", Mac("02:00:00:00:00:01"), "compute", HostOptions(), at)
+        operation = operations.open_(db, host, Kind.REBUILD, "a test", at)
+        db.execute("UPDATE hosts SET state = ?", (State.PXE_READY,))
+        hosts.arm(db, host.id, at + timedelta(hours=1))
+        guest = RescuedGuest(vmid=101, kind="lxc", name="", at=at, settings={}, volumes=(ROOT, PHOTOS))
+        failback.put(db, host.id, guest)
+        selection = DiskSelection(names=("DEAD01",), only_blank=True, spared=spared)
+        disk_selections.put(db, operation.id, selection.after_list(DiskList((DATA, other), "boot")))
+        return operation
+
+    fleet = Fleet(store, ChangeSignal())
+    operation = await fleet.change(begin)
+    return fleet, operation, DiskReports(fleet, SimpleNamespace(update=lambda: None), str)
+
+
+@pytest.mark.parametrize(
+    ("spared", "disk"), [(("DATA01",), SECOND_HAND), (("DATA01",), DATA), (None, DATA), ((), DATA)]
+)
+async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, spared, disk):
+    fleet, operation, reports = await question(store, spared)
+    if disk == DATA:
+        with pytest.raises(Conflict, match=f"`provd host volumes pve3 --give-up {PHOTOS.name}`"):
+            await reports.select(operation.id, "pve3", [disk.serial], "a test")
+        await fleet.change(lambda it: give_up(it, operation.host_id, [PHOTOS.name], "a test"))
+    await reports.select(operation.id, "pve3", [disk.serial], "a test")
+    assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (disk,)
+
+
+async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
+    system = Disk(device="/dev/sdb", serial="SYSTEM01", contents=(Content(LVM, "pve"),))
+    fleet, operation, reports = await question(store, None, system)
+    await fleet.change(lambda it: give_up(it, operation.host_id, [PHOTOS.name], "a test"))
+    await fleet.change(lambda it: final_backup.put(it.db, operation.host_id, Sitter(vmid=102, kind="lxc")))
+    with pytest.raises(Conflict, match="guests: 102"):
+        await reports.select(operation.id, "pve3", [DATA.serial], "a test")
+    await reports.select(operation.id, "pve3", [system.serial], "a test")
+    assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (system,)
+
+
+INSTALLED = (Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT)
+
+
+@pytest.mark.parametrize(
+    ("facts", "contents", "is_refused"),
+    [
+        ((*INSTALLED, Fact.BROKEN_OFF), (), False),
+        ((*INSTALLED, Fact.BROKEN_OFF), SECOND_HAND.contents, True),
+        ((Fact.SCRIPT_FETCHED, Fact.BROKEN_OFF), (), True),
+        ((*INSTALLED, Fact.BROKEN_OFF, Fact.MARKED_READY), (), True),
+        ((*INSTALLED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fact.BROKEN_OFF), (), True),
+    ],
+)
+async def test_a_blank_disk_has_no_old_volume_after_a_failed_installation(store, facts, contents, is_refused):
+    fleet, first, reports = await question(store, ())
+
+    def repeat(change):
+        db, disk = change.db, evolve(SECOND_HAND, contents=contents)
+        selection = DiskSelection(names=(disk.serial,)).after_list(DiskList((DATA, disk), "first boot"))
+        asking = disk_selections.find(db, first.id)
+        disk_selections.put(db, first.id, selection)
+        for fact in facts:
+            change.fact(first.host_id, fact, "by a test")
+        operations.close(db, first.id, Outcome.FAILED, UNEXPLAINED, change.at)
+        second = operations.open_(db, hosts.get(db, first.host_id), Kind.REBUILD, "a test", change.at)
+        change.offer_installer(first.host_id, change.at + timedelta(hours=1), "by a test")
+        disk_selections.put(db, second.id, asking)
+        return second
+
+    second = await fleet.change(repeat)
+    with pytest.raises(Conflict, match="--give-up"):
+        await reports.select(second.id, "pve3", [DATA.serial], "a test")
+    with pytest.raises(Conflict, match="--give-up") if is_refused else nullcontext():
+        await reports.select(second.id, "pve3", [SECOND_HAND.serial], "a test")

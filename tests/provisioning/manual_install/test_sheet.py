@@ -1,0 +1,115 @@
+"""What the owner reads before installing from a USB stick. No node answers in these tests."""
+
+from ipaddress import ip_address
+
+import pytest
+import trio
+from attrs import evolve
+
+from host_os.config_backup.test_daily import member as member
+from provd.cli.provisioning.manual_install import print_sheet
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.baremetal.identity import Identity
+from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
+from provd.domain.provisioning.layout import Layout
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.tar import Entry
+from provd.host_os.restore import network
+from provd.provisioning.manual_install.sheet.console import FILE, console_commands, network_advice
+from provd.provisioning.preflight.run import run_checks
+from provd.proxmox.read.machine import Machine
+from provd.store.baremetal.hardware import to_json
+from provisioning.preflight.test_checks import GOOD
+from web.conftest import parts as parts
+from web.page_lab import EVIL, get
+
+SYSTEM = Disk(device="/dev/nvme0n1", model="Samsung 980", serial="SYS1", size=500_107_862_016)
+TANK = Disk(device="/dev/sda", model="WDC WD40EFRX", serial="WX1", size=4_000_787_030_016)
+MACHINE = Machine(
+    Identity(disks=(SYSTEM, TANK, Disk(device="/dev/sdb", model=EVIL))),
+    {SYSTEM.device: (RUNNING_SYSTEM,), TANK.device: (Content(ZFS, "tank"),)},
+    layout=Layout(domain="lan", timezone="Europe/Berlin", filesystem="zfs", raid="raid0"),
+)
+ADDRESS = "inet static\n address 10.0.20.3/24\n gateway 10.0.20.1\n"
+FILES = {
+    "etc/hostname": "PVE1\n",
+    "etc/resolv.conf": "nameserver 10.0.20.53\n",
+    "etc/network/interfaces": "iface bond0 inet manual\n bond-slaves b c\n bond-mode 802.3ad\n"
+    f"iface vmbr0 inet manual\n bridge-ports bond0\n bridge-vlan-aware yes\niface vmbr0.20 {ADDRESS}",
+    "provd/cards": "".join(f"{name} 02:00:00:00:00:0{name}\n" for name in "abc"),
+    "provd/installed": "pve-manager installed optional\n",
+    "provd/packages": "pve-manager\tinstall\t8.4.14\t\n",
+    "provd/machine.json": to_json(MACHINE),
+}
+PATH = "/api/hosts/1/installer-sheet"
+
+
+async def read(member, path=PATH):
+    sheet = await (await get(member.parts, path)).get_json()
+    return sheet, {one["name"]: one["value"] for one in sheet["entries"] if one["value"]}
+
+
+async def test_the_saved_settings_give_the_sheets_of_the_node_and_of_a_new_one(member, capsys):
+    member.files = FILES
+    await member.take()
+    sheet, values = await read(member)
+    shared = {"release": "8.4", "timezone": "Europe/Berlin", "gateway": "10.0.20.1", "dns": "10.0.20.53"}
+    assert values == shared | {
+        "filesystem": "zfs (RAID0)",
+        "card": "02:00:00:00:00:0b or 02:00:00:00:00:0c",
+        "fqdn": "PVE1.lan",
+        "address": "10.0.20.3/24",
+    }
+    assert [tuple(one.values()) for one in sheet["disks"]] == [
+        ("WDC WD40EFRX", "3.64 TiB", "WX1", False, "ZFS pool tank"),
+        (EVIL, "unknown", "unknown", False, "unknown contents"),
+        ("Samsung 980", "465.76 GiB", "SYS1", True, "the old system"),
+    ]
+    print_sheet(sheet)
+    said = capsys.readouterr().out
+    for text in ("WX1", *values.values(), *console_commands("20", lacp=True), "pve1 --onto 10.0.20.3"):
+        assert text in said
+    page = await (await get(member.parts, PATH, **{"X-Fragment": "part"})).get_data(as_text=True)
+    assert ("&lt;evil" in page, "<evil" in page) == (True, False)
+
+    new, values = await read(member, "/api/fresh-system/installer-sheet")
+    assert values == shared | {"filesystem": "zfs"}
+    assert (new["disks"], new["console_commands"]) == ([], console_commands("20", lacp=False))
+
+
+async def test_it_invents_nothing_and_lists_the_newest_disks_with_older_settings(member):
+    await member.take()
+    sheet, values = await read(member)
+    assert (sheet["disks"], list(values)) == ([], ["fqdn"])
+    assert "does not know the disks" in sheet["disk_advice"][0]
+    member.files = FILES
+    await member.take()
+    sheet, values = await read(member, f"{PATH}?snapshot={member.history()[-1].id}")
+    assert (len(sheet["disks"]), "address" in values) == (3, False)
+    assert (await get(member.parts, f"{PATH}?snapshot=99")).status_code == 422
+
+
+@pytest.mark.parametrize(("tag", "lacp"), [("20", False), ("", True), ("20", True)])
+async def test_the_console_commands_put_tag_and_bond_below_the_bridge(tmp_path, tag, lacp):
+    file = tmp_path / "interfaces"
+    file.write_text(f"iface vmbr0 {ADDRESS}\tbridge-ports enx001122334455\n\tbridge-fd 0\n\nsource x/*\n")
+    edits = "\n".join(console_commands(tag, lacp=lacp)).replace("ifreload -a", "")
+    await trio.run_process(["sh", "-ec", edits.replace(FILE, str(file))])
+    [way] = network.uplinks_to(Settings({FILE[1:]: Entry.of(file.read_text())}), ip_address("10.0.20.3"))
+    assert (way.card, way.tag, way.lacp) == ("enx001122334455", tag, lacp)
+
+
+def test_only_a_numeric_tag_gets_into_a_command():
+    assert console_commands("", lacp=False) == console_commands("$TAG", lacp=True) == []
+    assert FILE in network_advice("$TAG", lacp=True)
+
+
+@pytest.mark.parametrize("lack", [{"image": None}, {"network_confirmed": False}])
+def test_a_refused_network_boot_leads_to_the_sheet(lack):
+    [check] = run_checks(evolve(GOOD, **lack)).blockers
+    assert "`provd host sheet pve3`" in check.advice
+
+
+def test_the_sheet_warns_against_setting_up_the_network_twice():
+    advice = network_advice("20", lacp=True)
+    assert ("Before Proxmox VE 9.3" in advice, "never both" in advice) == (True, True)

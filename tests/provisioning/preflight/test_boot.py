@@ -1,0 +1,106 @@
+"""The checks of the disks that stay, and of the state of the system disks."""
+
+import pytest
+from attrs import evolve
+
+from install_plan import PLAN
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.checks import Result
+from provd.domain.disks.contents import LUKS, LVM, RUNNING_SYSTEM, ZFS, Content
+from provd.domain.disks.pool_member import PoolMember
+from provd.domain.provisioning.boot_mode import BootMode
+from provd.domain.provisioning.layout import Layout
+from provd.provisioning.preflight.checks.boot import boot
+from provd.provisioning.preflight.checks.disks import disks
+from provd.provisioning.preflight.checks.layout import layout
+from provisioning.preflight.test_checks import GOOD
+
+POOL, GROUP = Content(ZFS, "rpool"), Content(LVM, "pve")
+RAIDZ, MIRROR = PoolMember("p", "v", 1, 2), PoolMember("p", "v", 1, 1)
+SYSTEM, LVM_SYSTEM = [RUNNING_SYSTEM], [GROUP, RUNNING_SYSTEM]
+
+
+def member(*held, filesystem="zfs", **state):
+    """It is installed on its first disk. `held` has the contents of each disk, or its label of an rpool."""
+    labels = [(one,) if isinstance(one, PoolMember) else () for one in held]
+    found = tuple(
+        Disk(device=f"/dev/nvme{n}n1", serial=f"DISK{n}", root_pool=one) for n, one in enumerate(labels)
+    )
+    return evolve(
+        GOOD,
+        host=evolve(GOOD.host, layout=Layout(**{"bios": False, **state})),
+        machine=evolve(GOOD.machine, disks=found),
+        contents={
+            disk.device: [POOL] if disk.root_pool else one for disk, one in zip(found, held, strict=True)
+        },
+        plan=evolve(
+            PLAN, disks=("DISK0",), filesystem=filesystem, raid="raid0" if filesystem == "zfs" else None
+        ),
+        boot_mode=BootMode.LIVE,
+    )
+
+
+@pytest.mark.parametrize(
+    ("facts", "words"),
+    [
+        (member(SYSTEM, RAIDZ), "holds the rest"),
+        (member(SYSTEM, [POOL]), "may hold the rest"),
+        (member(SYSTEM, SYSTEM), "may hold the rest"),
+        (member(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "v", 2)), "holds the rest"),
+        (member(SYSTEM, RAIDZ, evolve(RAIDZ, pool="other")), "holds the rest"),
+        (member(LVM_SYSTEM, [GROUP], filesystem="ext4"), "both hold"),
+        (member([], LVM_SYSTEM, bios=True), "BIOS"),
+        (member(LVM_SYSTEM, [Content(LVM, "pve-OLD-1A")], bios=True), "BIOS"),
+    ],
+)
+def test_a_member_that_would_not_come_back_is_blocked(facts, words):
+    assert (boot(facts).result, words in boot(facts).message) == (Result.BLOCKED, True)
+    assert "renames" not in disks(facts).message or words == "BIOS"
+    alone = evolve(facts, survey=None)
+    assert boot(alone).result is Result.WARNING
+    assert boot(evolve(alone, boot_mode=BootMode.RELAY)).result is Result.BLOCKED
+
+
+@pytest.mark.parametrize(
+    ("facts", "renamed"),
+    [
+        (member(SYSTEM, MIRROR), True),
+        (member(SYSTEM, RAIDZ, RAIDZ), True),
+        (member(SYSTEM, PoolMember("p", "v", 2), PoolMember("p", "w", 2)), True),
+        (member(SYSTEM, PoolMember(detached=True)), False),
+        (member(SYSTEM, RAIDZ, filesystem="ext4"), False),
+        (member(SYSTEM, [GROUP], bios=True), False),
+    ],
+)
+def test_an_old_system_that_is_not_in_the_way_is_a_warning(facts, renamed):
+    assert boot(facts) is None
+    assert "old system stays" in disks(facts).message
+    assert ("renames" in disks(facts).message) is renamed
+
+
+def test_only_disks_that_were_read_are_ok():
+    assert boot(member(SYSTEM, [Content(ZFS, "tank")])).result is Result.OK
+    assert boot(evolve(GOOD, machine=None)).result is Result.WARNING
+
+
+@pytest.mark.parametrize("name", ["/dev/mmcblk0", "/dev/disk/by-id/mmc-DA4064_0x1234abcd"])
+def test_an_emmc_cannot_get_the_system(name):
+    check = disks(evolve(GOOD, hardware=None, plan=evolve(PLAN, disks=(name,))))
+    assert (check.final, "eMMC" in check.message) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("facts", "words"),
+    [
+        (member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme0n1",)), "out of use"),
+        (member(SYSTEM, obstacle="it is encrypted", is_encrypted=True), "encrypted"),
+        (member([Content(LUKS), *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
+    ],
+)
+def test_the_state_of_the_system_disks_blocks_whichever_file_system_is_chosen(facts, words):
+    chosen = evolve(facts, host=evolve(facts.host, options=evolve(facts.host.options, filesystem="zfs")))
+    assert (layout(chosen).result, words in layout(chosen).message) == (Result.BLOCKED, True)
+
+
+def test_an_unhealthy_disk_that_is_left_out_does_not_block():
+    assert not layout(member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme1n1",))).blocks

@@ -1,0 +1,55 @@
+"""What a test machine reports must match its model."""
+
+import pytest
+from attrs import evolve
+
+from provd.domain.activity import Event
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.selftest import Model, Place, Selftest, Vm
+from provd.provisioning.selftest.node import Firmware
+from provd.provisioning.selftest.verify import Installed, faults, proof_of, unread
+
+VM = Vm.of("0123456789abcdef" * 2)
+TEST = Selftest(
+    model=Model(host_id=1, name="pve1", uefi=True, secure_boot=True, filesystem="zfs", raid="raid1", disks=2),
+    place=Place(node="pve2", storage="local", bridge="vmbr0"),
+    vm=VM,
+    memory_mib=8192,
+    image_id=1,
+    image="proxmox-ve_9.2-1",
+)
+LAYOUT = Layout(filesystem="zfs", raid="raid1", disks=VM.system_disks(2)[::-1])
+RIGHT = Installed(firmware=Firmware.SECURE_BOOT, data_digest="same", layout=LAYOUT)
+
+
+@pytest.mark.parametrize(
+    ("change", "wrong", "unknown"),
+    [
+        ({}, 0, 0),
+        ({"data_digest": "other"}, 1, 0),
+        ({"firmware": Firmware.UEFI}, 1, 0),
+        ({"layout": evolve(LAYOUT, raid="raid0")}, 1, 0),
+        ({"layout": evolve(LAYOUT, disks=(LAYOUT.disks[0], VM.data_disk))}, 1, 0),
+        ({"data_digest": None, "firmware": None, "layout": None}, 0, 3),
+        ({"layout": evolve(LAYOUT, is_raid_assumed=True)}, 0, 1),
+    ],
+)
+def test_each_difference_and_each_gap_counts(change, wrong, unknown):
+    found = evolve(RIGHT, **change)
+    assert (len(list(faults(TEST, found, "same"))), len(list(unread(found)))) == (wrong, unknown)
+
+
+def test_only_what_the_log_has_is_proven():
+    proof = proof_of(TEST, [Event.BOOT_DISCOVER, Event.BOOT_SHIM])
+    assert any("proxy DHCP" in line for line in proof.proven)
+    assert [("inspection" in " ".join(lines)) for lines in (proof.proven, proof.unproven)] == [False, True]
+
+
+def test_a_card_with_its_own_ipxe_proves_dhcp_but_no_loader():
+    proven = " ".join(proof_of(TEST, [Event.BOOT_IPXE]).proven)
+    assert ("proxy DHCP" in proven, "boot loader" in proven) == (True, False)
+
+
+def test_the_names_fit_proxmox():
+    assert 100 <= VM.vmid <= 999_999_999
+    assert max(len(serial) for serial in (*VM.system_disks(5), VM.data_disk)) <= 20

@@ -1,0 +1,140 @@
+"""What provd asks while nothing happens, and that it still notices each change."""
+
+from contextlib import asynccontextmanager
+
+import pytest
+import trio
+import trio.testing
+from attrs import evolve
+
+from cluster.test_monitor import open_lab
+from provd.cluster import monitor
+from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact
+from provd.monitoring.health import watch
+from provd.proxmox.api.client import LoginRefused
+from provd.proxmox.read.cache import once_per_dry_run, one_dry_run
+from provd.store.monitoring import node_readings
+from proxmox.traffic import counting
+
+OF_ONE_NODE = "/nodes/pve2/certificates/info"
+
+
+@asynccontextmanager
+async def watched(directory):
+    """With `mock_clock`, no time limit passes on a slow machine, so no request is repeated."""
+    async with open_lab(directory) as lab:
+        nodes = watch.NodeWatch(
+            fleet=lab.watch._fleet, connection=lab.connection, admin=None, monitor=lab.watch
+        )
+        await lab.look()
+        await nodes.look()
+        yield lab, nodes
+
+
+async def requests_of(work):
+    with counting() as traffic:
+        await work
+    return traffic.requests
+
+
+async def test_an_idle_hour(tmp_path, mock_clock):
+    async with watched(tmp_path) as (lab, nodes):
+        whole, first = await requests_of(lab.look()), lab.watch.last.survey
+        mock_clock.jump(120)
+        poll = await requests_of(nodes.look(is_routine=True))
+        routine = await requests_of(lab.watch.look(is_routine=True))
+        assert poll == {"/cluster/status": 1, "/cluster/ha/status/current": 1}
+        surveys = whole.total() + (3600 / monitor.EVERY - 1) * routine.total()
+        assert 3600 / watch.EVERY * poll.total() + surveys <= 560
+        assert (OF_ONE_NODE in whole, OF_ONE_NODE in routine) == (True, False)
+        assert evolve(lab.watch.last.survey, at=first.at) == first
+        assert await requests_of(lab.connection.survey()) == whole, "an operation reads everything"
+        assert "/nodes" in await requests_of(nodes.look()), "and so does an operator"
+
+        with lab.cluster.edit() as state:
+            state.tokens.clear()
+        with pytest.raises(LoginRefused):
+            await lab.connection.member()
+
+
+async def test_each_node_is_asked_again_after_a_change_or_in_time(tmp_path, mock_clock, monkeypatch):
+    monkeypatch.setattr(monitor, "EACH_NODE_EVERY", 100)
+    async with watched(tmp_path) as (lab, _):
+
+        def lose_a_node():
+            with lab.cluster.edit() as state:
+                state.nodes["pve3"].online = False
+
+        def renew():
+            lab.cluster.renew_certificate("pve3", days=5)
+            with lab.cluster.edit() as state:
+                state.timings.cert_cache = 0
+
+        for change in (lambda: mock_clock.jump(100), lab.watch.hurry, renew, lose_a_node):
+            assert OF_ONE_NODE not in await requests_of(lab.watch.look(is_routine=True))
+            change()
+            assert OF_ONE_NODE in await requests_of(lab.watch.look(is_routine=True))
+
+
+async def test_a_routine_look_notices_maintenance_and_a_missing_node(tmp_path, mock_clock):
+    async with watched(tmp_path) as (lab, nodes):
+
+        async def seen(*, maintenance, online=True, survey=False):
+            with lab.cluster.edit() as state:
+                state.ha_maintenance = ["pve3"] * maintenance
+                state.nodes["pve3"].online = online
+            if survey:
+                await lab.watch.look(is_routine=True)
+            await nodes.look(is_routine=True)
+            reading = lab.store.read(node_readings.everyone)["pve3"]
+            return reading.ha_maintenance, reading.contact is Contact.ONLINE
+
+        assert await seen(maintenance=True, survey=True) == (True, True)
+        assert await seen(maintenance=False, survey=True) == (False, True)
+        await lab.connection.known.forget("pve2")
+        await nodes.look(is_routine=True)
+        assert len(lab.connection.remembered()) == 3
+        assert await seen(maintenance=True, online=False) == (True, False)
+
+
+async def test_a_dry_run_shares_a_survey_only_of_the_same_member_and_status(tmp_path):
+    async with open_lab(tmp_path) as lab:
+        survey = lab.connection.survey
+        with one_dry_run():
+            first = await survey()
+            assert await survey(avoid={"pve3"}) is first
+            assert not (await survey(avoid={"pve1"})).asked.startswith("pve1")
+            with lab.cluster.edit() as state:
+                state.nodes["pve3"].online = False
+            assert not (await survey()).cluster.node("pve3").online
+
+
+async def test_no_other_task_and_no_later_one_gets_an_answer_of_a_dry_run():
+    numbers, found = iter(range(9)), {}
+    has_asked, is_over = trio.Event(), trio.Event()
+
+    async def ask():
+        await trio.lowlevel.checkpoint()
+        return next(numbers)
+
+    async def fail():
+        raise ClusterFailed("no answer")
+
+    async def note(name, after=trio.lowlevel.checkpoint):
+        await after()
+        found[name] = await once_per_dry_run("question", ask)
+
+    async with trio.open_nursery() as outer:
+        outer.start_soon(note, "meanwhile", has_asked.wait)
+        with one_dry_run():
+            with pytest.raises(ClusterFailed):
+                await once_per_dry_run("question", fail)
+            async with trio.open_nursery() as checks:
+                checks.start_soon(note, "first")
+                checks.start_soon(note, "second")
+            outer.start_soon(note, "later", is_over.wait)
+            has_asked.set()
+            await trio.testing.wait_all_tasks_blocked()
+        is_over.set()
+    assert found == {"first": 0, "second": 0, "meanwhile": 1, "later": 2}

@@ -1,0 +1,140 @@
+"""No step takes a command that was killed before its first word for a good answer."""
+
+from contextlib import nullcontext
+from functools import partial
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from fake_root import FakeRoot
+from provd.admin.self_backup import nodes
+from provd.baremetal.installer.first_boot import restart_command, restart_if_needed
+from provd.cluster.guests import autostart
+from provd.cluster.join import join
+from provd.domain.errors import ClusterFailed, JoinFailed, OutsideFailed
+from provd.host_os.config_backup import transfer
+from provd.host_os.config_backup.daily import read_member
+from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.config_backup.unpackaged_files import read_stock
+from provd.host_os.restore.kernel import drivers
+from provd.provisioning.hosts.import_nodes import MemberImporter
+from provd.provisioning.preflight.install_facts import ComebackReader
+from provd.provisioning.rebuild.steps import set_up
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.commands.leave import tidy_command
+from provd.proxmox.read.machine import parse_machine
+from provd.proxmox.read.migrations import read_migrations
+from provd.proxmox.ssh import key_removal
+from provd.recovery.replace import steps
+from provd.system.ssh import Completed
+
+KILLED, SILENT = Completed(137, "", "Killed"), Completed(0, "", "")
+
+
+def answering(*replies):
+    """It stands for a context, for the cluster and for a session."""
+    it = Mock(run=AsyncMock(side_effect=replies), report=AsyncMock(), cluster=AsyncMock(return_value=Mock()))
+    it.admin = it.services.admin = it.old_system.admin = it._admin = it
+    it.open = it.open_node = lambda *_: nullcontext(it)
+    it._shell = lambda avoid: nullcontext(("pve1", it))
+    return it
+
+
+@pytest.mark.parametrize(
+    "ask",
+    [
+        lambda it: autostart._stopped(it, [Mock(vmid=100)]),
+        lambda it: steps._root_key(it, "pve1"),
+        set_up.CHECK_RESTART.do,
+        lambda it: read_migrations(it.open_node, "pve1", []),
+        lambda it: ClusterAdmin.clean_up(it, "pve2", "1"),
+        lambda it: read_member(it.old_system, Mock()),
+        lambda it: transfer.fetch(it.run, ["etc/hosts"]),
+        lambda it: transfer.upload(it.run, {}),
+        lambda it: read_stock(it.run, Settings({}), (), 1),
+        lambda it: drivers.build(it.run, [Mock()]),
+        lambda it: drivers.build_or_stay(it.run, "6.1"),
+    ],
+)
+async def test_a_killed_command_fails(ask):
+    with pytest.raises(OutsideFailed, match=r"Killed|137"):
+        await ask(answering(KILLED))
+
+
+async def test_a_failed_search_does_not_prove_that_the_key_is_gone(monkeypatch):
+    monkeypatch.setattr(key_removal, "evolve", lambda ssh, **_: ssh)
+    ssh = Mock(key=Mock(body="A" * 68), run=lambda _, work: work(answering(SILENT, KILLED)))
+    with pytest.raises(JoinFailed, match="could not verify"):
+        await key_removal.remove_and_verify(Mock(), ssh)
+
+
+async def test_a_host_does_not_join_unchecked(monkeypatch):
+    for name in ("_own_name", "resolve_names"):
+        monkeypatch.setattr(join, name, AsyncMock())
+    for name in ("obstacle", "fit_links"):
+        monkeypatch.setattr(join, name, Mock(return_value={}))
+    it = answering(KILLED)
+    with pytest.raises(JoinFailed, match="could not check"):
+        await join.ClusterJoin._add(it, it, [], it)
+    it.add_node.assert_not_called()
+
+
+@pytest.mark.parametrize("text", ["", "YQ==\n", "\nYQ==", "YQ==\nY"])
+async def test_a_new_member_needs_both_files_of_corosync(text):
+    with pytest.raises(ClusterFailed, match="did not send"):
+        await ClusterAdmin.add_node(answering(Completed(0, text, "")), "pve2", {}, None)
+
+
+async def test_a_member_is_not_imported_with_unread_disks():
+    importer, node = AsyncMock(fleet=Mock()), Mock()
+    importer.fleet.store.read.return_value = [node]
+    importer.admin.machine_of.return_value = parse_machine(Completed(137, "\n\nMAC=02:00:00:00:00:01", ""))
+    with pytest.raises(ClusterFailed, match="could not read its disks"):
+        await MemberImporter._read(importer, node, {})
+
+
+async def test_the_boot_has_ended_only_when_systemd_says_so(tmp_path, monkeypatch):
+    monkeypatch.setattr("provd.baremetal.installer.first_boot.Pauses", lambda _: AsyncMock())
+    node, replies = FakeRoot(tmp_path), [KILLED]
+    for body in ("exit 1", "echo 9 pve-guests.service start waiting", ""):
+        node.program("systemctl", body)
+        replies.append(await node.run(restart_command()))
+    it = answering(*replies)
+    await restart_if_needed(it, it)
+    assert it.run.await_count == len(replies)
+
+
+async def test_copies_that_cannot_be_listed_are_not_absent(tmp_path, monkeypatch):
+    node = FakeRoot(tmp_path)
+    monkeypatch.setattr(nodes, "run_as_root", lambda _, command: node.run(command))
+    assert await nodes.read_heads(Mock()) == []
+    node.put(f".{nodes.DIRECTORY}/provd-1.copy", "head")
+    assert await nodes.read_heads(Mock()) == [b"head"]
+    node.program("find", "exit 1")
+    with pytest.raises(ClusterFailed, match="could not list"):
+        await nodes.read_heads(Mock())
+
+
+async def test_the_clean_up_keeps_guests_that_it_cannot_list(tmp_path):
+    node = FakeRoot(tmp_path)
+    node.put("etc/pve/priv/authorized_keys", "")
+    guest = node.put("etc/pve/nodes/pve2/lxc/100.conf", "")
+    node.program("ls", "exit 1")
+    assert ((await node.run(tidy_command("pve2", "1"))).exit_status, guest.exists()) == (1, True)
+
+
+async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
+    node = FakeRoot(tmp_path)
+    node.put("var/lib/dpkg/info/a.list", "/usr/bin/a\n")
+    sums = node.put("var/lib/dpkg/info/a.md5sums", f"{'0' * 32}  usr/bin/a\n")
+    while node.put("usr/bin/a", "patched").stat().st_ctime <= sums.stat().st_ctime:
+        continue  # The clock of a file system ticks only every few milliseconds.
+    node.program("md5sum", "exit 137")
+    with pytest.raises(OutsideFailed, match="md5sum"):
+        await read_stock(node.run, Settings({}), (), 60)
+
+
+async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
+    it = answering(KILLED)
+    it._names, it._samples, it._read_member = AsyncMock(), it.open, partial(ComebackReader._read_member, it)
+    assert "cards could not be read" in (await ComebackReader.read(it, Mock(), Mock(), None, None)).unread

@@ -1,0 +1,37 @@
+"""Counts what provd asks the nodes, in this process."""
+
+from collections import Counter
+from contextlib import contextmanager
+from unittest.mock import patch
+
+from attrs import Factory, define
+
+from provd.proxmox import admin
+from provd.proxmox.api.client import Member
+
+
+@define
+class Traffic:
+    requests: Counter = Factory(Counter)
+    """By the path in the API."""
+    logins: Counter = Factory(Counter)
+    """Over SSH, by address."""
+
+
+@contextmanager
+def counting():
+    traffic = Traffic()
+
+    async def send(member, method, path, *more, real=Member.send):
+        traffic.requests[path] += 1
+        return await real(member, method, path, *more)
+
+    def connect(address, *more, real=admin.connect):
+        traffic.logins[address] += 1
+        return real(address, *more)
+
+    with (
+        patch.object(Member, "send", send),
+        patch.object(admin, "connect", connect),
+    ):
+        yield traffic

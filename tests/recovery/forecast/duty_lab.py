@@ -1,0 +1,120 @@
+"""The real service, store and API around an engine that says what the test wants."""
+
+from datetime import timedelta
+
+import pytest
+from attrs import evolve
+
+from provd.cluster.monitor import ClusterMonitor
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Guest
+from provd.domain.health import Contact, Reading
+from provd.domain.recovery.forecast.result import (
+    Cause,
+    Failure,
+    GuestForecast,
+    NodeForecast,
+    Origin,
+    Reason,
+    Scenario,
+    VolumeForecast,
+    Way,
+)
+from provd.monitoring.health.watch import NodeWatch
+from provd.monitoring.infrastructure_guests.recorder import ServerRecorder
+from provd.proxmox.admin import ClusterAdmin
+from provd.store import activity
+from provd.store.database import now
+from provd.store.guests import known_guests
+from provd.store.monitoring import node_readings
+from web.page_lab import app_of, register
+
+MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
+CAUSES = {Origin.NOTHING: Cause(Reason.NO_JOB, storage="nas"), Origin.UNKNOWN: Cause(Reason.UNREAD, "nas")}
+
+
+def volume(origin, key="scsi0", name="local:disk-0"):
+    at = now() - 9 * HOUR if origin is Origin.BACKUP else None
+    return VolumeForecast(key=key, name=name, origin=origin, data_at=at, cause=CAUSES.get(origin))
+
+
+def guest(origin, *more, **changes):
+    way, backup = (
+        Way.NONE if origin in CAUSES else Way.RESCUE,
+        "nas:backup/b" if origin is Origin.BACKUP else "",
+    )
+    found = GuestForecast(
+        vmid=100, kind="qemu", name="web", node="pve1", identity="a", way=way, backup=backup
+    )
+    return evolve(found, volumes=(volume(origin), *more), **changes)
+
+
+class Lab:
+    def __init__(self, parts):
+        self.parts, self.hosts, self.guests, self.obstacles = parts, {}, [], ()
+        self.calls, self.error, self.gate = [], None, None
+
+    async def look(self, hosts):
+        self.calls.append("forecast")
+        if self.gate is not None:
+            await self.gate.wait()
+        if self.error:
+            raise self.error
+        return [self._forecast(one.hostname) for one in hosts]
+
+    def _forecast(self, node):
+        guests = tuple(one for one in self.guests if one.node == node)
+        scenarios = tuple(Scenario(failure=one, guests=guests, obstacles=self.obstacles) for one in Failure)
+        return NodeForecast(node=node, at=now(), scenarios=scenarios)
+
+    @property
+    def rounds(self):
+        return self.calls.count("forecast")
+
+    async def contacts(self, **changed):
+        readings = {name: Reading(contact=changed.get(name, Contact.ONLINE)) for name in self.hosts}
+        await self.parts.fleet.change(lambda change: node_readings.replace_all(change.db, readings))
+
+    async def has(self, *guests):
+        self.guests = guests
+        listed = [
+            Guest(vmid=it.vmid, kind=it.kind, node=it.node, name=it.name, status="running") for it in guests
+        ]
+        await self.parts.store.write(lambda db: known_guests.remember(db, listed))
+
+    async def check(self, *guests):
+        await self.has(*guests)
+        return await self.call("POST", "check")
+
+    async def call(self, method, path, status=200, **options):
+        response = (
+            await app_of(self.parts).test_client().open(f"/api/recovery/{path}", method=method, **options)
+        )
+        assert response.status_code == status, await response.get_data()
+        return await response.get_json()
+
+    def said(self, event=Event.FORECAST_WORSE):
+        return [
+            one.message for one in self.parts.store.read(lambda db: activity.with_events(db, 0, [event], 99))
+        ]
+
+
+@pytest.fixture
+async def lab(clock, parts, monkeypatch):
+    lab = Lab(parts)
+
+    def noting(name):
+        async def note(*_, **__):
+            lab.calls.append(name)
+
+        return note
+
+    monkeypatch.setattr(ClusterMonitor, "can_check", True)
+    monkeypatch.setattr(ClusterAdmin, "key", "a key")
+    monkeypatch.setattr(NodeWatch, "look", noting("nodes"))
+    monkeypatch.setattr(ClusterMonitor, "look", noting("survey"))
+    monkeypatch.setattr(ServerRecorder, "read_now", noting("servers"))
+    parts.forecasts.look = lab.look
+    lab.hosts = {f"pve{one}": await register(parts, f"pve{one}", one) for one in (1, 2)}
+    await lab.contacts()
+    return lab

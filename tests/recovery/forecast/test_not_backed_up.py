@@ -1,0 +1,99 @@
+"""Data that is no disk of its guest. The rules read keys, so a container stands for a virtual machine."""
+
+import pytest
+
+from provd.domain.recovery.forecast.expendable import Mark, has_ended
+from provd.domain.recovery.forecast.gaps import gaps_of, risk_of
+from recovery.forecast.test_ways_back import gaps, lab, ways  # noqa: F401
+
+PCI = {"01:00.0": "030000", "01:00.2": "0c0330", "02:00.0": "020000", "03:00.0": "010700"}
+PCI |= {"04:00.0": "010802", "05:00.0": "0c0330"}
+MAPPINGS = {
+    "pci": "hba\n\tmap id=1:2,node=pve3,path=0000:03:00\n\nnic\n\tmap node=pve1,path=0000:03:00\n"
+    '\tmap node=pve3,path=0000:02:00.0,description="not,path=0000:03:00"\n',
+    "usb": "disk\n\tmap id=0bc2:ab08,node=pve3\n",
+    "directory": "photos\n\tmap node=pve1,path=/srv\n\tmap node=pve3,path=/mnt/data\n",
+}
+JOB = {"id": "night", "all": 1, "storage": "nas"}
+
+
+@pytest.fixture
+def home(lab):  # noqa: F811
+    node = lab.nodes["pve3"]
+    for address, kind in PCI.items():
+        node.put(f"sys/bus/pci/devices/0000:{address}/class", f"0x{kind}\n")
+    for port, kind in (("1-2.1", "08"), ("1-3", "02")):
+        node.put(f"sys/bus/usb/devices/{port}:1.0/bInterfaceClass", f"{kind}\n")
+        node.put(f"sys/bus/usb/devices/{port}/idVendor", "0bc2\n")
+        node.put(f"sys/bus/usb/devices/{port}/idProduct", f"ab{kind}\n")
+    for kind, text in MAPPINGS.items():
+        node.put(f"etc/pve/mapping/{kind}.cfg", text)
+    return lab
+
+
+async def look_at(home, *lines):
+    home.guest(100, *lines)
+    home.back_up(100, "nas", 5)
+    return await home.look()
+
+
+def reads(home):
+    return sum("usb_disk" in one for one in home.commands)
+
+
+async def test_only_devices_with_disks_count(home):
+    kept = ["data_disk", "nothing"]
+    expected = {
+        "hostpci0: 0000:01:00,pcie=1": [],
+        "hostpci1: mapping=nic": [],
+        "hostpci2: mapping=hba": kept,
+        "hostpci3: host=02:00.0;04:00.0": kept,
+        "hostpci4: 05:00": ["data_disk", "unknown"],
+        "usb0: host=1-2.1,usb3=1": kept,
+        "usb1: host=0x0BC2:0xAB08": kept,
+        "usb2: mapping=disk": kept,
+        "usb3: host=0bc2:ab02": [],
+        "virtiofs0: photos,cache=auto": kept,
+        "dev0: /dev/zvol/tank/raw": kept,
+        "dev1: /dev/ttyUSB0": [],
+        "args: -drive file=/dev/pve/raw,if=none": ["nothing"] * 2,
+    }
+    found = await look_at(home, *expected)
+    volumes = [it for one in found.scenarios for it in one.guests[0].volumes]
+    origins = {line: [one.origin for one in volumes if line.startswith(f"{one.key}:")] for line in expected}
+    assert origins == expected
+    assert ("outside", "", "loss", (100,)) in gaps(found)
+    assert reads(home) == 1
+
+
+async def test_no_node_is_asked_without_need(home):
+    home.guest(100, "usb0: spice", on="nas")
+    assert ways(await home.look()) == ["rescue shared"] * 2
+    assert reads(home) == 0
+
+
+async def test_a_failed_read_is_unknown(home):
+    home.nodes["pve3"].put("sys/bus/pci/devices/0000:03:00.0/class", "")
+    found = await look_at(home, "hostpci0: 03:00")
+    assert ways(found) == ["rescue backup:5 unknown unknown"] * 2
+    assert {(one[0], one[2]) for one in gaps(found)} == {("unseen", "unknown")}
+    mark = Mark(vmid=100, name="ct100", identity="ct100", key="hostpci0", volume="disks", by="", at=found.at)
+    assert not has_ended(mark, [found], [100])
+
+
+async def test_excluded_paths_are_lost_until_the_next_steps_are_taken(home):
+    node = home.nodes["pve3"]
+    conf = node.put("etc/vzdump.conf", '#exclude-path: /a\nexclude-path: "/my photos" /var/log/?* *.tmp\n')
+    home.jobs += [
+        JOB | {"exclude-path": ["/var/cache", "/srv/blog", "/shared/films"]},
+        JOB | {"id": "other", "storage": "local", "exclude-path": ["/b"]},
+        JOB | {"id": "old", "enabled": 0, "exclude-path": ["/c"]},
+    ]
+    found = await look_at(home, "mp0: nas:vm-100-disk-1,mp=/shared,size=1G")
+    lost = [one.name for one in found.scenarios[0].guests[0].volumes if not one.is_saved]
+    assert lost == ["/srv/blog", "/my photos"]
+    of_job, of_file = gaps_of([found])
+    assert of_job.commands[0].line == "pvesh set /cluster/backup/night --delete exclude-path"
+    home.jobs[0] = JOB
+    await node.run(of_file.commands[0].line.replace("/etc/vzdump.conf", str(conf)))
+    assert risk_of(await home.look()) is None

@@ -1,0 +1,279 @@
+"""The network, provd and its alarm when pve1 dies. Guest 10N has the address 10.0.0.N."""
+
+from datetime import timedelta
+from ipaddress import ip_address
+from unittest.mock import Mock
+
+import pytest
+from attrs import evolve
+
+from fake_root import FakeRoot
+from provd.admin.self_backup import directory
+from provd.domain.cluster.cluster import Guest, HaService, Node
+from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers, Service
+from provd.domain.notifications import Topic
+from provd.domain.recovery.forecast.result import Severity
+from provd.domain.text.secrets import Secret
+from provd.monitoring.notifications.destinations import server_in
+from provd.monitoring.notifications.notifier import Target
+from provd.proxmox.read.probe import Witnesses
+from provd.recovery.forecast.side_effects import own_facts
+from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
+from provd.recovery.forecast.side_effects.downtime import Downtime
+from provd.recovery.forecast.side_effects.network import of_network
+from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
+from provd.recovery.forecast.side_effects.own_service import of_provd
+from provd.store.admin.self_backup import Kind, Place
+from provd.store.database import now
+from recovery.forecast.scripted_cluster import SERVER, SERVES, share
+from recovery.forecast.test_ways_back import lab  # noqa: F401
+from web.conftest import parts  # noqa: F401
+
+ROUTER, DNS, NTFY, NAS, PROVD = NUMBERS = range(101, 106)
+PVE2 = Node(name="pve2", nodeid=2, online=True, address=ip_address("10.0.0.12"))
+OWN = Guest(vmid=PROVD, kind="lxc", node="pve1", name="provd", status="running")
+CLOUD, BEAT = "ntfys://ntfy.sh/s3cret", "https://hc-ping.com/s3cret"
+
+
+def used(role, n):
+    macs = frozenset({f"bc:24:11:00:00:0{n}"})
+    return tuple(Service(role=role, host=f"10.0.0.{n}", macs=macs, node=one) for one in ("", "pve1", "pve2"))
+
+
+SERVERS = Servers(
+    services=used(Role.GATEWAY, 1) + used(Role.NAME_SERVER, 2),
+    candidates={
+        vmid: Candidate(vmid=vmid, name=name, configured=frozenset({f"bc:24:11:00:00:0{vmid - 100}"}))
+        for vmid, name in zip(NUMBERS, ["opnsense", "pihole", "ntfy", "nas", "provd"], strict=True)
+    },
+)
+
+
+def downtime(*off, **changes):
+    return evolve(
+        Downtime(node="pve1", addresses={"10.0.0.11"}, others=(PVE2,), servers=SERVERS, off=frozenset(off)),
+        **changes,
+    )
+
+
+@pytest.fixture
+def node(tmp_path, monkeypatch):
+    monkeypatch.setattr(own_facts, "is_own", lambda address: str(address) == "10.0.0.5")
+    root = FakeRoot(tmp_path)
+    root.program("ping")
+    root.program(
+        "getent", 'case "$3" in push.lan) echo 10.0.0.3;; *.lan) echo 10.0.0.9;; *.org) echo 1.2.3.4;; esac'
+    )
+    root.program(
+        "ip",
+        """case "$*" in
+        neighbour) for n in 1 2 3 4 9; do echo "10.0.0.$n dev a lladdr bc:24:11:00:00:0$n STALE"; done;;
+        *10.0.0.*) ;;
+        *) echo "$3 via 10.0.0.1 dev a";; esac""",
+    )
+    return root
+
+
+async def read(node, *urls, beat="", places=(), topics=frozenset(Topic)):
+    copies = Mock(places=places, state=Mock(declined=False, directory=str(node.root)))
+    copies.connection.own_guest = Mock(last=OWN, doubt="")
+    copies.contents.config.heartbeat.url = Secret(beat) if beat else None
+    targets = (Target(name=f"t{n}", topics=topics, url=Secret(url)) for n, url in enumerate(urls))
+    copies.contents.notifier.targets = {one.name: one for one in targets}
+    return await read_own_facts(copies, Witnesses(lambda _, command: node.run(command)), ["pve1"])
+
+
+def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
+    assert list(of_network(downtime(NAS))) == []
+    router, names = of_network(downtime(ROUTER, DNS))
+    assert "101 opnsense" in router.message
+    assert "second name server" in names.advice
+    for spare, left in [(used(Role.NAME_SERVER, 9), 0), (used(Role.NAME_SERVER, 9)[1:], 1)]:
+        assert len(list(of_network(downtime(DNS, servers=SERVERS.seeing(services=spare))))) == left
+
+
+def test_a_node_can_be_the_name_server_itself():
+    servers = evolve(SERVERS, services=(Service(role=Role.NAME_SERVER, host="10.0.0.11", node="pve2"),))
+    [names] = of_network(downtime(servers=servers))
+    assert names.message == "Names would not resolve without pve1, because it is the name server."
+
+
+def test_the_owner_can_deny_a_router_that_is_only_guessed():
+    servers = evolve(SERVERS, services=used(Role.GATEWAY, 9))
+    [guess] = of_network(downtime(ROUTER, servers=servers))
+    assert "deny 101 gateway" in guess.advice
+    denied = evolve(servers, corrections=(Correction(vmid=ROUTER, role=Role.GATEWAY, is_denied=True),))
+    assert list(of_network(downtime(ROUTER, servers=denied))) == []
+
+
+@pytest.mark.parametrize(
+    ("url", "server"),
+    [
+        *((one, "") for one in (CLOUD, "ntfy://s3cret", "ntfy://s3cret/two?mode=cloud", "pbul://o.s3cret")),
+        *((one, "") for one in ("tgram://12:s3cret/1", "pover://user@s3cret", "matrix://s3cret")),
+        ("ntfy://anna:s3cret@Box:81/topic", "box"),
+        ("hassio://[fd00::5]:8123/s3cret", "fd00::5"),
+        ("mailtos://anna:s3cret@example.org?smtp=relay.lan", "relay.lan"),
+        ("mailtos://anna:s3/cret@example.org", None),
+        ("gotify://[s3cret", None),
+    ],
+)
+def test_no_token_is_taken_for_a_server(url, server):
+    assert server_in(Secret(url)) == server
+
+
+@pytest.mark.parametrize(
+    ("url", "beat", "off", "cause"),
+    [
+        (CLOUD, "", NTFY, ""),
+        ("gotify://10.0.0.3/s3cret", "", ROUTER, ""),
+        ("gotify://10.0.0.12/s3cret", "", DNS, ""),
+        ("mailtos://anna:s3cret@example.org", "", NAS, ""),
+        ("", BEAT, NAS, "no notification target"),
+        ("gotify://push.lan/s3cret", "", NTFY, "stops with guest 103"),
+        ("gotify://push.lan/s3cret", "", DNS, "needs the name server"),
+        ("ntfy://ntfy.lan/s3cret", "", NTFY, "seems to run in guest 103"),
+        ("mailto://anna:s3cret@10.0.0.11", "", NAS, "stops with pve1"),
+        ("hassio://10.7.0.1/s3cret", "", NAS, "cannot identify"),
+        ("hassio://unheard.local/s3cret", "", NAS, "cannot identify"),
+        (CLOUD, "", ROUTER, "needs the gateway"),
+        (CLOUD, "http://10.0.0.9/s3cret", ROUTER, "heartbeat service needs the gateway"),
+        (CLOUD, "", PROVD, "no heartbeat"),
+        (CLOUD, "http://localhost:3001/s3cret", PROVD, "provd's own machine"),
+        (CLOUD, "http://10.0.0.11/s3cret", PROVD, "heartbeat service stops with pve1"),
+        (CLOUD, "http://10.0.0.9/s3cret", PROVD, ""),
+        (CLOUD, "https://example.org/s3cret", ROUTER, ""),
+    ],
+)
+async def test_the_next_step_lets_the_alarm_out(node, url, beat, off, cause):
+    urls = [url] if url else []
+    own = await read(node, *urls, beat=beat)
+    gaps = [one for one in of_alarm(own, downtime(off)) if one.advice]
+    assert "s3cret" not in f"{own} {gaps} {node.calls()}"
+    assert [cause in one.message for one in gaps] == [True] * bool(cause)
+    for gap in gaps:
+        is_beat = "heartbeat" in gap.advice
+        own = await (read(node, *urls, beat=BEAT) if is_beat else read(node, *urls, CLOUD, beat=beat))
+        assert not any(one.advice for one in of_alarm(own, downtime(off)))
+
+
+async def test_neither_a_target_without_alarms_nor_an_unread_one_counts(node):
+    [found] = of_alarm(await read(node, CLOUD, topics={Topic.READY}), downtime(NAS))
+    assert "no notification target" in found.message
+    node.program("ip", "exit 1")
+    [found] = of_alarm(await read(node, "gotify://10.0.0.9/a"), downtime(NAS))
+    assert "cannot identify" in found.message
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "days", "severity"),
+    [
+        (Kind.NODE, "pve2", 0, Severity.NOTE),
+        (Kind.NODE, "pve2", 3, Severity.LOSS),
+        (Kind.NODE, "pve1", 0, Severity.LOSS),
+        (Kind.FILE, "download", 20, Severity.NOTE),
+        (Kind.DIRECTORY, "10.0.0.9", 0, Severity.NOTE),
+        (Kind.DIRECTORY, "10.0.0.4", 0, Severity.LOSS),
+        (Kind.DIRECTORY, "10.0.0.11", 0, Severity.LOSS),
+        (Kind.DIRECTORY, "10.7.0.1", 0, Severity.UNKNOWN),
+    ],
+)
+async def test_provd_needs_a_copy_that_survives_the_node(node, monkeypatch, kind, name, days, severity):
+    node.put(directory.MARKER, "")
+    monkeypatch.setattr(
+        directory, "MOUNTS", node.put("mounts", f"box:/a {node.root} nfs4 rw,addr={name} 0 0")
+    )
+    place = Place(name=name, kind=kind, taken_at=now() - timedelta(days=days), is_elsewhere=True)
+    own = await read(node, places=[place])
+    for death in (downtime(PROVD, NAS), downtime(NAS, runs_provd=True)):
+        [found] = of_provd(own, death)
+        assert (found.severity, bool(found.advice)) == (severity, severity is not Severity.NOTE)
+    assert list(of_provd(own, downtime(NAS))) == []
+
+
+@pytest.mark.parametrize(
+    ("own", "death", "severity", "words"),
+    [
+        (OwnFacts(guest=OWN), downtime(restarted={PROVD}), Severity.NOTE, "HA restarts"),
+        (OwnFacts(guest=OWN), downtime(PROVD, saved={PROVD}), Severity.OBSTACLE, "provd recovery on"),
+        (OwnFacts(guest=OWN, has_declined=True), downtime(PROVD, saved={PROVD}), Severity.NOTE, "by hand"),
+        (OwnFacts(guest=OWN), downtime(PROVD, others=()), Severity.LOSS, "Download a copy"),
+        (OwnFacts(guest=evolve(OWN, node="pve2")), downtime(PROVD), Severity.LOSS, "loses its disks"),
+        (OwnFacts(doubt="its container hides it"), downtime(), Severity.UNKNOWN, "proxmox.own_guest"),
+    ],
+)
+def test_provd_without_copies(own, death, severity, words):
+    [found] = of_provd(own, death)
+    assert found.severity is severity
+    assert words in found.message + found.advice
+
+
+@pytest.mark.parametrize(
+    ("size", "home", "storage", "expected"),
+    [
+        (3, "pve3", "nas", ["provd restarts"]),
+        (2, "pve3", "nas", ["provd", "alarm"]),
+        (3, "pve3", "local-lvm", ["provd", "alarm"]),
+        (3, "pve1", "served", ["provd", "alarm"]),
+        (3, "pve1", "nas", []),
+    ],
+)
+async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, storage, expected):  # noqa: F811
+    """Here pve3 dies."""
+    lab.shrink(size)
+    lab.storages["served"] = share(SERVER)
+    lab.guest(NAS, SERVES)
+    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on=storage, node=home)
+    lab.back_up(PROVD, "nas", 5)
+    lab.survey = evolve(lab.survey, ha_services=(HaService(sid=f"ct:{PROVD}", node=home, state="started"),))
+    lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
+    found = await lab.look()
+    names = [
+        [it.name for it in one.stops if it.name.startswith(("provd", "alarm"))] for one in found.scenarios
+    ]
+    assert names == [expected] * 2
+    assert lab.own_guest.last.vmid == PROVD
+
+
+@pytest.mark.parametrize(
+    ("home", "services", "severities"),
+    [
+        ("pve3", [NAS], ["obstacle"]),
+        ("pve3", [NAS, PROVD], ["note"]),
+        ("pve1", [NAS], []),
+        ("pve3", [], []),
+        pytest.param(None, [NAS], [], id="outside the cluster, as advised"),
+    ],
+)
+async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, severities):  # noqa: F811
+    lab.guest(NAS, on="tank")
+    lab.replicate(NAS, 1)
+    if home:
+        lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
+    started = tuple(HaService(sid=f"ct:{vmid}", node="pve3", state="started") for vmid in services)
+    lab.survey = evolve(lab.survey, ha_services=started)
+    lab.own = evolve(lab.own, guest=home and evolve(OWN, node=home))
+    stops = (await lab.look()).scenarios[0].stops
+    named = [(effect.guests, effect.severity) for effect in stops if "unwatched replica" in effect.name]
+    assert named == [((NAS,), severity) for severity in severities]
+
+
+@pytest.mark.parametrize(
+    ("home", "vmid", "advice"),
+    [("pve1", PROVD, "Replicate it"), ("pve3", PROVD, "Run provd outside"), ("pve3", NAS, "Replicate it")],
+)
+async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volume(lab, home, vmid, advice):  # noqa: F811
+    """If provd runs in the replicated guest itself, more replicas are what keeps it running."""
+    lab.guest(NAS, on="tank")
+    lab.replicate(NAS, 1)
+    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
+    service = HaService(sid=f"ct:{NAS}", node="pve3", state="started")
+    lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
+    lab.own = evolve(lab.own, guest=evolve(OWN, vmid=vmid, node=home))
+    [effect] = [effect for effect in (await lab.look()).scenarios[0].stops if effect.name == "ha replica"]
+    assert effect.advice.startswith(advice)
+
+
+async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
+    own = await read_own_facts(parts.recovery.copies, Witnesses(Mock()), ["pve1"])
+    assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)

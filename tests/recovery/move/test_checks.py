@@ -1,0 +1,101 @@
+"""The checks before a move, and before the rebuild of the only node."""
+
+from datetime import timedelta
+
+import pytest
+from attrs import evolve
+
+from cluster.final_backup.test_checks import CONSENT
+from cluster.ok_to_stop import test_data_locations
+from cluster.ok_to_stop.test_data_locations import disk, guest
+from provd.domain.baremetal.hardware import Disk
+from provd.domain.disks.contents import LVM, Content
+from provd.domain.disks.kept import NewSystem
+from provd.domain.disks.selection import DiskList
+from provd.domain.errors import Invalid
+from provd.domain.guests.final_backup import SitOut, Sitter
+from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
+from provd.domain.recovery.move import Move
+from provd.provisioning.preflight.facts import Restoration
+from provd.provisioning.preflight.install_facts import Comeback
+from provd.provisioning.preflight.run import run_checks
+from provd.recovery.move.checks import run_move_checks
+from provd.recovery.replace.checks import data_disks
+from provisioning.manual_install.test_checks import POOL, with_data_disk
+from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, seen
+from recovery.replace.test_checks import SYSTEM, dead
+
+read = test_data_locations.read
+ALONE = evolve(lab(1, nodes=nodes(3)[2:]), sit_out=SitOut(), comeback=Comeback(address=STATIC))
+
+
+def rebuild(facts):
+    return {one.name: one for one in run_checks(facts).blockers}
+
+
+def move(facts, earlier=None, **options):
+    options = {"is_half_restored": False, "leave_behind": False, **options}
+    report = run_move_checks(evolve(facts, is_move=True, drain=True), earlier, **options)
+    assert not report.overridable
+    return {one.name: one for one in report.blockers}
+
+
+def test_a_move_needs_nothing_of_network_boot():
+    assert move(evolve(GOOD, image=None, network_confirmed=False, plan="no root password")) == {}
+
+
+def test_a_move_does_not_begin_if_its_replacement_could_not_follow():
+    assert "members" in move(lab(5, 1))
+    assert "protection" in move(evolve(GOOD, protected="pve3 is protected"))
+    assert "move" in move(GOOD, is_half_restored=True)
+    assert "move" in move(GOOD, Move(prepared_by=1, off_at=NOW - timedelta(hours=1)))
+
+
+def test_only_known_data_can_be_left_behind():
+    assert "`--leave-behind`" in move(evolve(GOOD, listed_backups=2))["backups"].advice
+    assert move(evolve(GOOD, listed_backups=2), leave_behind=True) == {}
+    assert "backups" in move(evolve(GOOD, listed_backups="no response"), leave_behind=True)
+
+
+@pytest.mark.parametrize("refusals", [rebuild, move])
+def test_the_only_node_goes_unless_it_has_provd_or_ceph(refusals):
+    assert refusals(ALONE) == {}
+    own = refusals(evolve(ALONE, own_guest="provd runs in guest 100", drain=True))["provd"]
+    assert (own.final, "provd manual recovery" in own.advice) == (True, True)
+    assert refusals(seen(ALONE, ceph_nodes=frozenset({"pve3"})))["only node"].final
+
+
+async def test_the_only_node_with_the_router_is_sent_to_a_move_that_passes(read):
+    found = await read(CONSENT, guest(100, disk("data")), cluster=ALONE.cluster)
+    facts = evolve(ALONE, **{key: getattr(found, key) for key in ("survey", "configs", "views", "contents")})
+    facts = seen(facts, servers=Servers(corrections=(Correction(vmid=100, role=Role.GATEWAY),)))
+    assert "network-boot" in rebuild(facts)
+    assert any("`provd host move pve3 --back-up-guests`" in one.advice for one in run_checks(facts).checks)
+    assert move(facts) == {}
+    assert list(move(evolve(facts, public_url="http://192.0.2.5:8080"))) == ["way to provd"]
+
+
+def test_a_failed_rebuild_of_the_only_node_leads_to_a_replacement():
+    check = rebuild(evolve(GOOD, survey="no response", restoration=Restoration(is_last_node=True)))["cluster"]
+    assert (check.final, "`provd host replace pve3`" in check.advice) == (True, True)
+
+
+@pytest.mark.parametrize("answer", [([SYSTEM.serial],), (["NEW1234"], [SYSTEM.serial])])
+def test_no_answer_about_disks_erases_the_old_one_of_a_move(answer):
+    old = evolve(SYSTEM, size=1 << 38, contents=(Content(LVM, "pve"),))
+    found = DiskList((old, Disk(device="/dev/sdb", serial="NEW1234", size=1 << 38, contents=())))
+
+    def question(facts):
+        return evolve(facts.disk_selection, system=NewSystem(bios=True)).after_list(found)
+
+    assert not question(dead()).decided(*answer).question
+    moving = question(evolve(dead(), move=Move(prepared_by=1, off_at=NOW)))
+    with pytest.raises(Invalid, match="never erases"):
+        moving.decided(*answer)
+    assert moving.decided(["NEW1234"], keep=[SYSTEM.serial]).erased == found.disks[1:]
+
+
+def test_a_move_does_not_end_without_a_disk_that_may_have_the_final_backups():
+    sitters = {100: Sitter(vmid=100, kind="lxc", backup="data:backup/one")}
+    assert data_disks(evolve(with_data_disk(POOL, None), sitters=sitters)).blocks
+    assert not data_disks(evolve(with_data_disk(POOL, [POOL]), sitters=sitters)).blocks

@@ -1,0 +1,93 @@
+"""Which guests a replacement promises, and in which order."""
+
+import re
+from datetime import timedelta
+
+import pytest
+from attrs import evolve
+
+from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
+from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.recovery.failback import OldVolume, RescuedGuest
+from provd.recovery.replace import guest_checks
+from provisioning.preflight.test_checks import GOOD
+from recovery.replace.test_checks import dead
+
+ROUTER = Server(role=Role.GATEWAY, vmid=101, address="10.0.0.1")
+KEEPER = Server(role=Role.BACKUP_SERVER, vmid=139, storage="pbs")
+BACKUP = Backup("nas:backup/one", GOOD.at - timedelta(hours=2), frozenset({"rootfs"}))
+ON_KEEPER = {"unsearched": ["pbs"], "backups_wait_for": (KEEPER,)}
+
+
+def guest(vmid, place=Place.SYSTEM_DISK, **more):
+    volumes = [VolumeFate("rootfs", f"local-lvm:vm-{vmid}-disk-0", place)]
+    return fate_of(GuestRemains(vmid=vmid, kind="lxc", node="pve3", volumes=volumes, **more), GOOD.at)
+
+
+def facts(guests, *chosen):
+    return evolve(dead(restore_guests=chosen), guests=guests)
+
+
+def test_the_advised_options_bring_back_a_router_after_the_server_of_its_backup():
+    guests = [guest(101, serves=(ROUTER,), **ON_KEEPER), guest(139, serves=(KEEPER,), backup=BACKUP)]
+    assert facts(guests, 101).outlook.starts == ()
+    advice = guest_checks.servers(facts(guests)).advice
+    assert "DHCP server, run `provd host rescue pve3`" in advice
+    advised = facts(guests, *map(int, re.findall(r"`--restore-guest (\d+)`", advice)))
+    assert advised.outlook.starts == (139, 101)
+    assert re.search("guest 139 .*, then .*guest 101", guest_checks.servers(advised).message)
+
+
+@pytest.mark.parametrize(("unsearched", "is_possible"), [(["pbs"], False), (["pbs", "usb"], True)])
+def test_a_server_needs_a_place_for_its_backup_that_it_does_not_serve(unsearched, is_possible):
+    guests = [guest(130, **ON_KEEPER), guest(139, serves=(KEEPER,), **ON_KEEPER | {"unsearched": unsearched})]
+    assert list(map(facts(guests).outlook.can_restore, guests)) == [is_possible] * 2
+    assert ("provd manual servers" not in guest_checks.servers(facts(guests)).advice) is is_possible
+
+
+@pytest.mark.parametrize(
+    ("proof", "was_off", "has_moved", "starts"),
+    [
+        (Proof.ADDRESS, None, False, (101,)),
+        (Proof.ADDRESS, True, False, ()),
+        (Proof.ADDRESS, False, True, ()),
+        (Proof.NAME, None, False, ()),
+        (Proof.NAME, False, False, (101,)),
+    ],
+)
+def test_an_intact_server_starts_unasked_if_it_ran_on_the_node(proof, was_off, has_moved, starts):
+    router = guest(101, Place.SHARED, serves=(evolve(ROUTER, proof=proof),), has_moved=has_moved)
+    record = Servers(candidates={} if was_off is None else {101: Candidate(vmid=101, is_off=was_off)})
+    assert evolve(facts([router]), servers=record).outlook.starts == starts
+
+
+def test_the_summary_tells_good_news_from_bad():
+    guests = [guest(100, Place.SHARED), guest(101, backup=BACKUP), guest(102, backup=BACKUP), guest(103)]
+    assert guest_checks.guests(facts(guests, 101)).message == (
+        "provd has found the data of 3 of 4 guests. Without a restore: 100. "
+        "Restored from a backup that is 2 h old: 101. Not chosen, but with a backup that is 2 h old: 102. "
+        "Lost: 103."
+    )
+
+
+@pytest.mark.parametrize(("may_be_dead", "advice"), [(True, guest_checks.KEEP_DISK), (False, "")])
+def test_the_old_disk_is_worth_keeping_after_a_rescue_from_a_backup(may_be_dead, advice):
+    volume = OldVolume(key="rootfs", name="local-lvm:vm-101-disk-0", may_be_dead=may_be_dead)
+    record = RescuedGuest(vmid=101, kind="lxc", name="wiki", at=GOOD.at, settings={}, volumes=(volume,))
+    moved = facts([guest(101, Place.PRESENT, has_moved=True)])
+    check = guest_checks.guests(evolve(moved, rescued={101: record}))
+    assert (check.advice, "101 wiki" in check.message) == (advice, may_be_dead)
+
+
+def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():
+    nas = Server(role=Role.STORAGE, vmid=201, storage="nas")
+    dead_server = facts([guest(100, Place.UNREACHABLE, disks_wait_for=(nas,)), guest(201, serves=(nas,))])
+    assert "cannot bring back: 100" in guest_checks.guests(dead_server).message
+    moved = evolve(dead_server, sitters={201: Sitter(vmid=201, kind="lxc", backup="usb:backup/one")})
+    assert "once provd has found their disks: 100" in guest_checks.guests(moved).message
+
+
+def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
+    guests = [guest(101, Place.PRESENT, has_moved=True), guest(103)]
+    assert guest_checks.guests(facts(guests)).message.endswith("Already on another node: 101. Lost: 103.")

@@ -1,0 +1,413 @@
+"""The plan of a rescue, decided from facts. pve3 is dead."""
+
+import random
+from collections import Counter
+from datetime import timedelta
+
+import pytest
+from attrs import evolve
+
+from cluster.guests.restore_volumes.test_recipe import opened
+from provd.cluster.dead_node.disks import DeadNode
+from provd.cluster.dead_node.lost_storages import Outage
+from provd.cluster.dead_node.power_check import SignsOfLife
+from provd.domain.errors import Invalid
+from provd.domain.guests.guest_orders import GuestTask, finding_of
+from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
+from provd.domain.guests.migration import Affinity, Capacity, Migrations, Processor
+from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, Replica, VolumeFate, fate_of
+from provd.domain.recovery.rescue import GuestChoice, RescueRequest
+from provd.proxmox.read.backups import ListedBackup
+from provd.proxmox.read.guest_config import GuestConfig
+from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.resources import Offers
+from provd.recovery.rescue.decide import decide
+from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provisioning.preflight.test_checks import SURVEY, cluster
+
+NOW, NODES = SURVEY.at, ("pve1", "pve2")
+SERVED = {"pbs": 200, "files": 201}
+SHARED = frozenset({"nas", *SERVED})
+SERVERS = Servers(
+    services=tuple(
+        Service(role=Role.STORAGE, host=f"10.0.0.{n}", storage=name) for name, n in SERVED.items()
+    ),
+    candidates={n: Candidate(vmid=n, configured=frozenset({f"10.0.0.{n}"})) for n in SERVED.values()},
+)
+LOCAL, ON_NAS, ON_FILES = (f"scsi0: {storage}:a,size=10G" for storage in ("lvm", "nas", "files"))
+
+
+def guest(vmid, *lines, backup=None, holder="", replica="", was_off=False, node="pve3", **more):
+    """`backup` is its age in hours. Copies have only the first disk."""
+    config = GuestConfig.parse("\t".join(("memory: 1024", *lines)))
+    kind = "lxc" if "rootfs" in config.settings else "qemu"
+    stored = StoredGuest(vmid=vmid, kind=kind, node=node, config=config, checksum="")
+    places, holds = {"nas": Place.SHARED, "files": Place.UNREACHABLE}, frozenset({"scsi0", "rootfs"})
+    volume, at = f"{'local' if holder else 'nas'}:backup/{vmid}", NOW - timedelta(hours=backup or 0)
+    remains = GuestRemains(
+        vmid=vmid,
+        kind=kind,
+        node=node,
+        is_node_online=node in NODES,
+        has_moved=node != "pve3",
+        volumes=[
+            VolumeFate(it.key, it.name, places.get(it.storage, Place.SYSTEM_DISK)) for it in stored.disks
+        ],
+        backup=Backup(volume, at, holds) if backup else None,
+        replica=Replica(replica, NOW - timedelta(minutes=5), holds) if replica else None,
+        **more,
+    )
+    listed = [ListedBackup(volume=volume, kind=kind, vmid=vmid, at=at, defect="", node=holder)] * bool(backup)
+    found = fate_of(Outage(SERVERS, SERVED.values()).explain(remains), NOW)
+    return Stranded(stored=stored, found=found, backups=listed, was_off=was_off)
+
+
+def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
+    """Sizes are in GiB. Only pve2 has vmbr1, a graphics card and a mapped stick."""
+    processor = Processor(vendor="GenuineIntel", flags=frozenset({"sse4_2", "aes"}))
+    one, two = (Capacity(memory=size << 30, processor=processor) for size in memory)
+    sizes = {"lvm": lvm, "zfs": zfs, "nas": nas}
+    members = Migrations(
+        each=(),
+        room={(node, name): size << 30 for node in NODES for name, size in sizes.items()},
+        inactive=frozenset((node, name) for node in NODES for name in SERVED),
+        capacities={
+            "pve1": one,
+            "pve2": evolve(two, interfaces={"vmbr1"}, paths={"/dev/dri/card0", "/dev/ttyUSB0"}),
+        },
+        shared=SHARED,
+    )
+    found = RescueFacts(
+        node="pve3",
+        at=NOW,
+        cluster=cluster(3, 3),
+        guests=guests,
+        storages={
+            it: StorageDefinition(storage=it, content="images,rootdir", shared=it in SHARED)
+            for it in (*sizes, *SERVED)
+        },
+        servers=SERVERS,
+        offers=Offers(members=members, cores={"pve1": 4, "pve2": 8}, mappings={("pve2", "usb:stick")}),
+    )
+    return evolve(found, **more)
+
+
+def rows(found, *choices, **asked):
+    return {one.vmid: one for one in decide(found, RescueRequest(guests=choices, **asked)).guests}
+
+
+def test_each_guest_comes_from_its_best_source():
+    found = rows(
+        facts(
+            guest(100, ON_NAS),
+            guest(101, LOCAL, replica="pve2", backup=9),
+            guest(102, LOCAL, "scsi1: nas:b", backup=9, holder="pve2"),
+            guest(103, LOCAL, "scsi1: nas:b"),
+        )
+    )
+    assert [found[vmid].source for vmid in range(100, 104)] == ["shared", "replica", "backup", None]
+    assert (found[101].target, found[102].targets, found[102].storages) == (
+        "pve2",
+        ("pve2",),
+        {"scsi0": "lvm"},
+    )
+    assert (found[102].data_at, found[102].losses) == (NOW - timedelta(hours=9), ())
+
+
+def test_a_backup_stands_in_for_a_replica_unless_the_replica_was_confirmed():
+    found = facts(guest(100, LOCAL, replica="pve2", backup=9), closed={"pve2": "pve2 is in maintenance"})
+    assert (rows(found)[100].source, "pve2 has a newer replica" in rows(found)[100].message) == (
+        "backup",
+        True,
+    )
+    confirmed = rows(
+        facts(guest(100, LOCAL, backup=9)), GuestChoice(vmid=100, target="pve2"), only_chosen=True
+    )
+    assert confirmed[100].verdict == "cannot_come"
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "usb0: host=1-2",
+        "usb0: mapping=other",
+        "hostpci0: 0000:01:00,pcie=1",
+        "hostpci0: mapping=stick",
+        "serial0: /dev/ttyS0",
+        "net1: virtio=BC:24:11:00:00:01,bridge=vmbr7",
+        "ide2: local:iso/a.iso,media=cdrom\tboot: order=ide2;scsi0",
+        "ide2: local:iso/a.iso,media=cdrom\tboot: dc",
+        "ide2: cdrom,media=cdrom",
+        "hookscript: local:snippets/a",
+        "virtiofs0: photos",
+        "dev0: /dev/ttyUSB0",
+        "lxc.mount.entry: /srv/a a none bind",
+        "mp0: /srv/photos,mp=/a",
+        "scsi1: lvm:b",
+    ],
+)
+def test_what_no_node_has_is_dropped_only_with_consent(line):
+    found, key = facts(guest(100, ON_NAS, line)), line.partition(":")[0]
+    plan = decide(found, RescueRequest())
+    assert (plan.guests[0].verdict, plan.has_work) == ("needs_consent", False)
+    [order] = decide(found, RescueRequest(guests=plan.accepted())).orders().guests
+    assert order.without == (key,)
+
+
+@pytest.mark.parametrize(
+    "line", ["usb0: mapping=stick", "net0: bridge=vmbr1", "dev0: /dev/dri/card0", "cores: 6"]
+)
+def test_a_guest_goes_where_it_has_everything(line):
+    one = guest(100, ON_NAS, line, "serial0: socket", "usb1: spice", "ide2: none,media=cdrom")
+    row = rows(facts(one, memory=(64, 2)))[100]
+    assert (row.verdict, row.target) == ("comes", "pve2")
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ("cores: 9", "too few cores"),
+        ("cpu: x86-64-v3", "CPU type"),
+        ("cpu: EPYC-Rome", "CPU type"),
+        ("memory: 99999", "too little free memory"),
+        ("memory: much", "no number"),
+        ("scsi0: lvm:a,size=1T", "too little free space"),
+        ("lock: rollback", "half changed"),
+    ],
+)
+def test_a_guest_that_cannot_come_has_a_reason(line, words):
+    row = rows(facts(guest(100, LOCAL, line, backup=1)))[100]
+    assert (row.verdict, words in row.message) == ("cannot_come", True)
+
+
+def test_a_full_storage_gives_way_to_another_and_shared_space_counts_once():
+    found = rows(facts(*(guest(n, LOCAL, backup=1) for n in range(100, 104)), lvm=5, zfs=10, nas=15))
+    assert sorted(one.storages.get("scsi0", "") for one in found.values()) == ["", "nas", "zfs", "zfs"]
+
+
+def test_a_disk_gets_the_chosen_storage_or_none():
+    found = facts(guest(100, LOCAL, backup=1))
+    taken, full, unknown = (
+        rows(found, GuestChoice(vmid=100, storages={"scsi0": it}))[100] for it in ("zfs", "nas", "typo")
+    )
+    assert (taken.storages, full.verdict) == ({"scsi0": "zfs"}, "cannot_come")
+    assert "cannot restore scsi0 to “typo”" in unknown.message
+
+
+def test_a_disk_avoids_a_storage_from_which_it_cannot_migrate_home():
+    def planned(nas):
+        found = facts(guest(100, LOCAL, backup=1), lvm=0, nas=nas)
+        pool = evolve(found.storages["zfs"], type="zfspool")
+        row = rows(evolve(found, storages={**found.storages, "zfs": pool}))[100]
+        return row.storages["scsi0"], "Its return may need" in row.message
+
+    assert (planned(50), planned(0)) == (("nas", False), ("zfs", True))
+
+
+def test_servers_get_the_room_first_and_stopped_guests_need_no_memory():
+    off = guest(102, ON_NAS, was_off=True), guest(103, ON_NAS, is_template=True)
+    found = facts(
+        guest(100, ON_NAS), guest(101, ON_NAS), *off, guest(201, ON_NAS, "memory: 2048"), memory=(2, 0)
+    )
+    orders = decide(found, RescueRequest()).orders().guests
+    assert [(one.vmid, one.start) for one in orders] == [(201, True), (102, False), (103, False)]
+    assert rows(found, leave_out=(201,))[101].verdict == "comes"
+
+
+def test_clients_come_after_their_servers_or_from_what_is_at_hand():
+    clients = (guest(n, LOCAL, unsearched=["pbs"], backup=age) for n, age in ((100, 0), (101, 900), (102, 3)))
+    found = facts(*clients, guest(200, ON_FILES), guest(201, ON_NAS))
+    assert {n: one.after for n, one in rows(found).items()} == {
+        201: (),
+        200: (201,),
+        100: (200,),
+        101: (200,),
+        102: (),
+    }
+    alone = rows(found, leave_out=(201,))
+    assert [n for n, one in alone.items() if one.target] == [101, 102]
+    assert "guest 200" in alone[100].advice
+
+
+def test_a_row_names_the_newer_backup_that_is_not_used():
+    why = "nas:new, because it is damaged"
+    assert why in rows(facts(guest(100, LOCAL, backup=30, passed_over=[why])))[100].message
+
+
+def test_servers_that_need_each_other_stay():
+    found = rows(facts(guest(200, ON_FILES), guest(201, LOCAL, unsearched=["pbs"])))
+    assert {one.verdict for one in found.values()} == {"cannot_come"}
+
+
+def test_a_client_is_told_that_its_server_comes_without_its_data():
+    row = rows(facts(guest(100, ON_FILES), guest(201, ON_NAS, "scsi1: zfs:data")))[100]
+    assert (row.verdict, "201 comes without scsi1" in row.message) == ("needs_consent", True)
+
+
+def test_only_what_ha_and_an_earlier_rescue_have_left_is_done():
+    moved = guest(104, ON_NAS, node="pve2")
+    task = GuestTask(
+        vmid=104, finding=finding_of(moved.found), checked_at=NOW, came_without=(), is_provisional=True
+    )
+    found = rows(
+        facts(
+            guest(100, ON_NAS, ha_state="fence"),
+            guest(101, LOCAL, ha_state="error", node="pve1", backup=1),
+            guest(102, ON_NAS, node="pve1", runs=True),
+            guest(103, ON_NAS, node="pve1"),
+            evolve(moved, task=task),
+            guest(105, ON_NAS, node="pve4"),
+        )
+    )
+    assert [found[n].verdict for n in sorted(found)] == [
+        "by_ha",
+        "comes",
+        "done",
+        "done",
+        "comes",
+        "cannot_come",
+    ]
+    assert found[104].targets == ("pve2",)
+
+
+def test_a_pair_shows_its_plan_before_either_consent():
+    found = facts(guest(100, ON_NAS), cluster=evolve(cluster(3, 3).without_node("pve2"), quorate=False))
+    plan = decide(found, RescueRequest())
+    assert (plan.is_blocked, plan.needs_word, plan.lowers_votes, plan.guests[0].target) == (
+        True,
+        True,
+        True,
+        "pve1",
+    )
+    plan = decide(evolve(found, guests=()), RescueRequest(old_system_is_off=True, lower_expected_votes=True))
+    assert (plan.is_blocked, plan.has_work) == (False, True)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"cluster": "no answer"},
+        {"cluster": cluster(3)},
+        {"cluster": cluster(2)},
+        {"life": SignsOfLife(answers=True)},
+    ],
+)
+def test_no_word_helps_without_a_dead_node_and_a_survivor(change):
+    plan = decide(facts(**change), RescueRequest(old_system_is_off=True))
+    assert (plan.is_blocked, plan.needs_word) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("choices", "words"),
+    [
+        ([{"vmid": 7}], "no guest 7"),
+        ([{"vmid": 101, "storages": {"scsi7": "lvm"}}], "no volume “scsi7”"),
+        ([{"vmid": 100}] * 2, "only once"),
+        ([{"vmid": 100, "target": "pve3"}], "no running node"),
+        ([{"vmid": 100, "backup": "nas:backup/101"}], "have survived"),
+        ([{"vmid": 101, "backup": "nas:backup/7"}], "has no backup"),
+    ],
+)
+def test_a_wrong_choice_is_refused(choices, words):
+    with pytest.raises(Invalid, match=words):
+        rows(facts(guest(100, ON_NAS), guest(101, LOCAL, backup=1)), *(GuestChoice(**it) for it in choices))
+
+
+def random_facts(pick):
+    guests = [
+        guest(
+            vmid,
+            f"scsi0: {pick(['lvm', 'lvm', 'zfs', 'nas', 'files'])}:a,size={pick([4, 10, 25])}G",
+            f"memory: {pick([512, 1024, 4096])}",
+            pick(["", "", "usb0: host=1-2", "net0: bridge=vmbr1", "scsi1: zfs:b,size=8G", "scsi1: nas:b"]),
+            backup=pick([0, 2, 90]),
+            holder=pick(["", "", *NODES]),
+            unsearched=pick([[], ["pbs"], ["pbs", "files"]]),
+            was_off=pick([False] * 4 + [True]),
+            replica=pick(["", "", "", *NODES]),
+        )
+        for vmid in (*range(100, 107), *SERVED.values())
+    ]
+    sizes = {name: pick([0, 15, 30, 200]) for name in ("lvm", "zfs", "nas")}
+    return facts(
+        *guests, memory=(pick([1, 5, 16]), pick([2, 9])), closed=pick([{}, {}, {"pve1": "busy"}]), **sizes
+    )
+
+
+def check_orders(found, plan):
+    members, used, started = found.offers.members, Counter(), set()
+    stored = {one.vmid: one.stored for one in found.guests}
+    assert sorted(one.vmid for one in plan.guests) == sorted(stored)
+    assert all(one.advice for one in plan.guests if one.verdict == "cannot_come")
+    for order in plan.orders().guests:
+        assert order.target not in found.closed
+        assert set(order.without) <= set(plan.request.choice(order.vmid).without)
+        assert started.issuperset(order.after)
+        started |= {order.vmid} if order.start else set()
+        used[order.target] += stored[order.vmid].config.memory * order.start
+        assert used[order.target] <= members.capacities[order.target].memory
+        for disk in stored[order.vmid].disks:
+            assert disk.storage not in SHARED or disk.key not in (*order.storages, *order.without)
+            if storage := order.storages.get(disk.key):
+                place = ("pve1" if storage in SHARED else order.target, storage)
+                used[place] += disk.size
+                assert used[place] <= members.room[place]
+
+
+@pytest.mark.parametrize("seed", [*range(100, 200), 262, 936, 1025])
+def test_any_plan_fits_and_its_confirmation_does_what_was_shown(seed):
+    found = random_facts(random.Random(seed).choice)
+    shown = decide(found, RescueRequest())
+    confirmed = decide(found, RescueRequest(guests=shown.accepted(), only_chosen=True))
+    check_orders(found, shown)
+    check_orders(found, confirmed)
+    assert {
+        (it.vmid, it.target, it.source, it.backup, it.losses, it.starts, *it.storages.items())
+        for it in shown.guests
+        if it.target
+    } == {
+        (it.vmid, it.target, it.source, it.backup, it.losses, it.starts, *it.storages.items())
+        for it in confirmed.guests
+        if not it.stays_behind
+    }
+
+
+@pytest.mark.parametrize("boot", ["", "boot: order=scsi0;ide2;net0", "boot: cdn"])
+def test_an_idle_cd_image_is_ejected_without_consent(boot):
+    plan = decide(facts(guest(100, ON_NAS, "ide2: local:iso/a.iso,media=cdrom", boot)), RescueRequest())
+    assert ([order.without for order in plan.orders().guests], plan.guests[0].has_real_loss) == (
+        [("ide2",)],
+        False,
+    )
+
+
+@pytest.mark.parametrize("rules", [Affinity(priorities={"pve3": 2, "pve2": 1}), Affinity(avoided={"pve1"})])
+@pytest.mark.parametrize(
+    ("disk", "memory", "target"),
+    [(ON_NAS, 2, "pve2"), (ON_NAS, 0, ""), (LOCAL, 2, "pve2"), (LOCAL, 0, "pve1")],
+)
+def test_an_ha_guest_goes_to_the_next_node_of_its_rule(rules, disk, memory, target):
+    found = facts(guest(100, disk, backup=9, ha_state="started"), memory=(64, memory))
+    offers = evolve(found.offers, members=evolve(found.offers.members, services={100: rules}))
+    assert rows(evolve(found, offers=offers))[100].target == target
+
+
+@pytest.mark.parametrize(("free", "target"), [(400, "pve1"), (300, "")])
+def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
+    config = "rootfs: tank:subvol-100-disk-0,size=0T\nmp0: tank:subvol-100-disk-1,mp=/a,backup=1,size=0T"
+    container = guest(100, *config.splitlines())
+    backup = evolve(opened(config, volume="nas:backup/ct/100/a")[1], size=302 << 30, at=NOW)
+    container = evolve(container, found=fate_of(evolve(container.guest, backup=backup), NOW))
+    assert rows(facts(container, lvm=free))[100].target == target
+
+
+@pytest.mark.parametrize(("host", "stays"), [("10.0.0.50", False), ("10.0.0.3", True), ("localhost", True)])
+def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
+    share = Service(role=Role.STORAGE, host=host, path="/mnt/cloud", node="pve3")
+    container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
+    servers = Servers(services=(share,))
+    layout = DeadNode().in_cluster("", {}, servers, cluster(3, 3).nodes)
+    row = rows(facts(container, servers=servers, layout=layout))[100]
+    [loss] = row.losses
+    expected = "stays on pve3" if stays else f"is on a share: mount {host} at /mnt/cloud on {row.target} too"
+    assert loss.reason == f"/mnt/cloud/files {expected}"

@@ -1,0 +1,28 @@
+"""The timeline of a new installation is not empty."""
+
+from datetime import timedelta
+
+import pytest
+
+from provd.store.database import now
+from provd.store.monitoring import node_history
+from provd.store.monitoring.node_history import Presence, Span
+from provd.web.overview.timeline import timeline_of
+from web.page_lab import register
+from web.stored_cluster import open_cluster, see
+
+
+@pytest.mark.parametrize(
+    ("unit", "watched"), [("minutes", "under 1 h"), ("hours", "3 h"), ("days", "3 days")]
+)
+async def test_the_scale_grows_with_what_provd_has_seen(tmp_path, unit, watched):
+    async with open_cluster(tmp_path, 0) as parts:
+        await register(parts, "pve1")
+        at = now()
+        await see(parts)
+        span = Span("pve1", at - timedelta(**{unit: 3}), at, Presence.ONLINE)
+        await parts.store.write(lambda db: node_history.put(db, [span]))
+        timeline = timeline_of(parts, list(parts.node_watch.reports().values()), at)
+    [lane] = timeline.lanes
+    assert (timeline.unit, lane.summary) == (unit, f"no outage seen, watched for {watched}")
+    assert [one.width for one in lane.bars] == pytest.approx([10], abs=0.2)
