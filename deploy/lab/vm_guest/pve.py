@@ -15,7 +15,7 @@ from deploy.lab.cluster.authorized_keys import first_boot_updatecerts
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.cluster.machine import Machine, install_pve_tools
-from deploy.lab.cluster.program_server import fork_program_server
+from deploy.lab.cluster.program_dispatcher import fork_program_server
 from deploy.lab.machine.programs import install_programs
 from deploy.lab.vm_guest.paths import BUSYBOX, FRESH, WHOLE
 
