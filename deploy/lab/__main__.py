@@ -14,10 +14,10 @@ from attrs import evolve
 from deploy.lab import homelab
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.demo import guests, owner, phone, requirements, tour
-from deploy.lab.demo.progress import CannotStart
 from deploy.lab.demo.steps import MORTAL
 from deploy.lab.machines import ALL_MEMBERS, NEW, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
+from deploy.lab.progress import CannotStart
 
 ROUTER = "127.77.0.254"
 

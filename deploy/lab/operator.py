@@ -9,9 +9,9 @@ import trio
 from attrs import define, field
 
 from deploy.lab import plugs
-from deploy.lab.demo.progress import describe, stage
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machines import LabMachine
+from deploy.lab.progress import describe, stage
 
 RESTART_CHECKS = 5
 """Requests to provd before a machine that does not restart by itself is power-cycled."""

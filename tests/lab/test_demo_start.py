@@ -11,12 +11,12 @@ import httpx
 import pytest
 
 from deploy.lab.demo import owner, requirements
-from deploy.lab.demo.progress import CannotStart
 from deploy.lab.homelab import free_port, prepare
 from deploy.lab.machine import sshd
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.machines import ALL_MEMBERS
 from deploy.lab.operator import wait_for_rebuilds
+from deploy.lab.progress import CannotStart
 from timeouts import TIMEOUT
 
 DEPLOY = Path(__file__).parents[2] / "deploy"

@@ -12,10 +12,10 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.demo import guests
 from deploy.lab.demo.mailbox import Mailbox
-from deploy.lab.demo.progress import CannotStart, describe, say, stage
 from deploy.lab.demo.steps import MORTAL, Wish
 from deploy.lab.homelab import Lab
 from deploy.lab.operator import READY_POLL_SECONDS, wait_for_rebuilds
+from deploy.lab.progress import CannotStart, describe, say, stage
 
 
 def configure(lab: Lab) -> None:

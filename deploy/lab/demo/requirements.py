@@ -10,11 +10,11 @@ import trio
 from attrs import astuple
 
 from deploy.lab.cluster import ssh_keys
-from deploy.lab.demo.progress import CannotStart, stage
 from deploy.lab.homelab import CLUSTER_IP, Lab, free_port
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.machine.sshd import SshdFailed
+from deploy.lab.progress import CannotStart, stage
 from provd.domain.errors import leaves_of
 
 OTHER_USER = "Run deploy/try as a user who has a login shell and whose account is not locked."
