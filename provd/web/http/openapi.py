@@ -33,6 +33,16 @@ Schema = dict[str, Any]
 
 PLACEHOLDER = re.compile(r"<(?:(?P<converter>\w+)(?:\((?P<values>[^)]*)\))?:)?(?P<name>\w+)>")
 
+API_NAMES: Mapping[str, str] = {
+    "ManualLogin": "Onto",
+    "discard_old_volumes": "give_up_old_volumes",
+    "read_node_fingerprint": "read_member_fingerprint",
+}
+"""The released names of schemas and operations whose class or function has another name.
+
+Generated clients use these names, so they never change. `tests/compat` notices a missing entry.
+"""
+
 SIMPLE: Mapping[Any, Schema] = {
     str: {"type": "string"},
     int: {"type": "integer"},
@@ -122,10 +132,14 @@ def document(app: Quart, version: str) -> Schema:
     }
 
 
+def api_name(python_name: str) -> str:
+    return API_NAMES.get(python_name, python_name)
+
+
 def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, schemas: "Schemas") -> Schema:
     summary, _, description = signature.doc.partition("\n\n")
     found: Schema = {
-        "operationId": rule.endpoint.rpartition(".")[2],
+        "operationId": api_name(rule.endpoint.rpartition(".")[2]),
         "tags": [tag_of(rule.rule)],
         "summary": " ".join(summary.split()).removesuffix("."),
     }
@@ -272,7 +286,7 @@ class Schemas:
         return {"anyOf": list(found)}
 
     def _component(self, kind: Any) -> Schema:
-        name = kind.__name__.removesuffix("View")
+        name = api_name(kind.__name__.removesuffix("View"))
         reference = {"$ref": f"#/components/schemas/{name}"}
         if self._kinds.setdefault(name, kind) is not kind:
             raise TypeError(f"{kind} and {self._kinds[name]} are both called {name} in the API: rename one")
