@@ -31,7 +31,7 @@ from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
 from provd.provisioning.hosts import inventory_outbox
-from provd.provisioning.hosts.hardware_history import MemberHardware
+from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.provisioning.rebuild.late_downloads import LateDownloads
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store import activity
@@ -201,7 +201,7 @@ def add_duties(parts: Parts, https_end: datetime | None) -> None:
         Assignment(pending_updates.ANNOUNCING),
         Assignment(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         Assignment(PRUNE, lambda _: prune(parts), at_start=True),
-        MemberHardware(fleet, connection).assignment,
+        NodeHardware(fleet, connection).assignment,
         temporary_options.assignment(fleet, old_system.admin),
         LateDownloads(fleet, old_system.admin, parts.operations).assignment,
         *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).assignments,

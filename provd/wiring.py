@@ -77,7 +77,7 @@ from provd.provisioning.callbacks.installer_log_reports import InstallerLogRepor
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.live_reports import LiveReports
 from provd.provisioning.callbacks.wipe_reports import WipeReports
-from provd.provisioning.hosts.import_nodes import MemberImporter
+from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.hosts.inventory import remove_from_inventory
 from provd.provisioning.hosts.mark_ready import ReadyMarker
 from provd.provisioning.hosts.register import HostRegistry
@@ -87,7 +87,7 @@ from provd.provisioning.preflight.address_conflicts import Occupants
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.install_facts import ComebackReader
 from provd.provisioning.preflight.last_check import LastCheck
-from provd.provisioning.preflight.node_reader import MemberReader
+from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.unknown_systems import Strangers
 from provd.provisioning.rebuild.start import RebuildStarter
@@ -104,8 +104,8 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.files import credentials_dir, read_cluster_credentials
 from provd.proxmox.credentials.own_token import OwnToken
 from provd.proxmox.credentials.passwords import ClusterPasswords
-from provd.proxmox.read.node_machines import MemberMachines
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.read.node_machines import NodeMachines
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
 from provd.recovery.forecast.forecaster import Forecaster
 from provd.recovery.forecast.service import Forecasts
@@ -121,7 +121,7 @@ from provd.store.images import Image
 from provd.store.reserve import free_reserve
 from provd.system.keys import Seal, load_master_key
 from provd.system.loop_delay import LoopDelay
-from provd.updates.checks import MemberChecks
+from provd.updates.checks import NodeChecks
 from provd.updates.pending import PendingUpdates
 from provd.updates.restart_preview import RestartPreviews
 from provd.updates.rollout import ClusterRenewer
@@ -170,10 +170,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         )
         network_start = NetworkStart(power, trail)
         deadlines, membership_lock = HostDeadlines(config, server_types, fleet), MembershipLock(fleet)
-        member_keys = MemberKeys(fleet, config.ssh)
-        admin = ClusterAdmin(connection, member_keys, config.ssh, access)
+        node_keys = NodeKeys(fleet, config.ssh)
+        admin = ClusterAdmin(connection, node_keys, config.ssh, access)
         own_token = OwnToken(access, connection, admin, fleet, logins)
-        member_machines = MemberMachines(store, connection, admin)
+        node_machines = NodeMachines(store, connection, admin)
         gate = Gate(connection, AbsenceReader(admin), membership_lock)
         leave, join = (
             ClusterLeave(membership_lock, admin),
@@ -184,7 +184,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         snapshot_files = SnapshotFiles(store, seal)
         archives = Archives(config.paths.archives, seal, config.proxmox.archive_limit)
         old_system = OldSystem(admin, connection, store, profiles, snapshot_files, archives)
-        old_machines = OldMachines(member_machines, power, lambda: (config.proxmox.api_port, config.ssh.port))
+        old_machines = OldMachines(node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port))
         onto_reader = OntoReader(config, server_types, store)
         rescue_reader = RescueReader(old_system, old_machines)
         live_system = await trio.to_thread.run_sync(build_system)
@@ -212,13 +212,13 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             power=power,
             comeback=ComebackReader(config, admin, image_samples),
             restoration=RestorationReader(config, old_system),
-            members=member_machines,
-            reader=MemberReader(admin, connection),
+            members=node_machines,
+            reader=NodeReader(admin, connection),
             occupants=Occupants(config, admin, boot.neighbours.by_arp),
             strangers=Strangers(config, boot.neighbours.addresses_of),
         )
         pending_updates = PendingUpdates(fleet, admin, connection)
-        member_checks = MemberChecks(preflight, pending_updates)
+        node_checks = NodeChecks(preflight, pending_updates)
         disk_wipe = DiskWipe(
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
         )
@@ -249,7 +249,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 replication=replication,
                 gate=gate,
                 last_check=LastCheck(preflight),
-                member_checks=member_checks,
+                node_checks=node_checks,
                 membership_lock=membership_lock,
                 disk_wipe=disk_wipe,
                 selftest_machines=selftest_machines,
@@ -272,8 +272,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 operations=operations,
                 installer_access=installer_access,
             )
-            update_starter = UpdateStarter(member_checks, operations)
-            restart_starter = RestartStarter(member_checks, operations)
+            update_starter = UpdateStarter(node_checks, operations)
+            restart_starter = RestartStarter(node_checks, operations)
             tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, store, seal)
             tool_starter = ToolStarter(fleet, tool_access, power)
             decommission_starter = DecommissionStarter(
@@ -298,7 +298,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 mac_of=boot.mac_of,
                 other_sender=boot.other_sender,
                 clock_difference=connection.clock_difference,
-                members=member_machines,
+                members=node_machines,
                 disks=disk_reports,
                 guests=GuestCheck(fleet, admin, passwords, operations),
             )
@@ -306,17 +306,17 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             creator = ClusterCreator(
                 access=access, server_types=server_types, fleet=fleet, rebuilds=rebuild_starter
             )
-            importer = MemberImporter(
+            importer = NodeImporter(
                 access=access,
                 connection=connection,
                 admin=admin,
-                machines=member_machines,
+                machines=node_machines,
                 server_types=server_types,
                 registry=registry,
                 fleet=fleet,
                 settings=settings,
             )
-            monitor = ClusterMonitor(access, config.ssh, connection, member_keys, fleet, importer.follow)
+            monitor = ClusterMonitor(access, config.ssh, connection, node_keys, fleet, importer.follow)
             renewer = ClusterRenewer(
                 fleet=fleet,
                 starters={
@@ -334,7 +334,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 config=config,
                 access=access,
                 connection=connection,
-                member_keys=member_keys,
+                node_keys=node_keys,
                 fleet=fleet,
                 settings=settings,
             )
@@ -376,14 +376,14 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 selftest_machines=selftest_machines,
                 pending_updates=pending_updates,
-                restart_previews=RestartPreviews(member_checks.preview, fleet.page_signal.notify),
+                restart_previews=RestartPreviews(node_checks.preview, fleet.page_signal.notify),
                 ready_marker=ReadyMarker(
                     access=access, fleet=fleet, inventory=config.infrastructure, survey=connection.survey
                 ),
                 cluster_creator=creator,
                 cluster_connector=connector,
                 recovery=recovery,
-                member_importer=importer,
+                node_importer=importer,
                 machine_adder=MachineAdder(
                     config=config,
                     server_types=server_types,
@@ -407,7 +407,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 cluster_renewer=renewer,
                 update_scheduler=UpdateScheduler(
-                    fleet=fleet, renewer=renewer, pending=pending_updates, find_members=connection.member
+                    fleet=fleet, renewer=renewer, pending=pending_updates, find_nodes=connection.member
                 ),
                 decommission_starter=decommission_starter,
                 rescues=Rescues(fleet, rescue_reader, operations),
@@ -434,7 +434,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 cluster_monitor=monitor,
                 node_watch=node_watch,
                 judge=Judge(fleet, node_watch.reports),
-                member_machines=member_machines,
+                node_machines=node_machines,
                 cluster_access=access,
                 own_token=own_token,
                 boot_scripts=BootScripts(

@@ -21,11 +21,11 @@ from provd.domain.health import lost_votes
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.qdevice import with_stopped
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store.background_jobs.deferrals import cluster_excuse
 from provd.store.background_jobs.registry import Assignment
 from provd.store.cluster import departures
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, timestamp
 from provd.store.guests import final_backup, guest_orders
 from provd.store.host_changes import Fleet
@@ -91,7 +91,7 @@ class ClusterMonitor:
         access: ClusterAccess,
         ssh: SshSection,
         connection: ClusterConnection,
-        keys: MemberKeys,
+        keys: NodeKeys,
         fleet: Fleet,
         learn: Callable[[Cluster], Awaitable[object]] | None = None,
     ) -> None:
@@ -153,7 +153,7 @@ class ClusterMonitor:
             pause = min(retry_delay(failures), EVERY) if failures else EVERY
             deadline = min(trio.current_time() + pause, again_at if is_early else math.inf)
             with trio.move_on_at(deadline) as self._pause:
-                await self._members_changed(before)
+                await self._nodes_changed(before)
                 self._each_node_at = -math.inf
                 again_at = trio.current_time() + AGAIN
 
@@ -162,7 +162,7 @@ class ClusterMonitor:
         self._each_node_at = -math.inf
         self._pause.cancel(reason="a node went offline or came back")
 
-    async def _members_changed(self, before: frozenset[str]) -> None:
+    async def _nodes_changed(self, before: frozenset[str]) -> None:
         """Wait until an operation has changed the members of the cluster, or their guests."""
         while True:
             changed = self._fleet.change_signal.next()
@@ -273,7 +273,7 @@ class ClusterMonitor:
         online = {node.name.lower() for node in cluster.nodes if node.online}
         results: dict[str, SshFailed | None] = {}
 
-        async def try_ssh(member: RememberedMember) -> None:
+        async def try_ssh(member: KnownNode) -> None:
             results[member.name] = SshFailed(f"no response within {SSH_SECONDS:.0f} s")
             with trio.move_on_after(SSH_SECONDS):
                 results[member.name] = await self._try_ssh(member, key)
@@ -284,7 +284,7 @@ class ClusterMonitor:
                     nursery.start_soon(try_ssh, member)
         return results
 
-    async def _try_ssh(self, member: RememberedMember, key: KeyPair) -> SshFailed | None:
+    async def _try_ssh(self, member: KnownNode, key: KeyPair) -> SshFailed | None:
         try:
             host_keys = await self._keys.of(member)
             way = connect(member.address, self._ssh.port, self._ssh.user, key, host_keys)
@@ -336,7 +336,7 @@ class SnapshotView(TypedDict):
     checks: Sequence[CheckView]
 
 
-def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[RememberedMember]) -> SnapshotView:
+def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[KnownNode]) -> SnapshotView:
     """For the API and `provd cluster check -o json`. Unknown values are None."""
     survey = snapshot.survey if snapshot is not None else None
     cluster = survey.cluster if survey is not None else None

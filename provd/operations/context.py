@@ -45,7 +45,7 @@ from provd.store.host_os import config_backup
 from provd.store.updates import pending
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
-from provd.updates.checks import MemberChecks
+from provd.updates.checks import NodeChecks
 from provd.updates.restart import Restart
 
 ASK_SECONDS = 90.0
@@ -79,7 +79,7 @@ class Services:
     own_token: OwnToken
     gate: Gate
     last_check: LastCheck
-    member_checks: MemberChecks
+    node_checks: NodeChecks
     membership_lock: MembershipLock
     disk_wipe: DiskWipe
     selftest_machines: SelftestMachines

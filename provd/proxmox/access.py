@@ -22,7 +22,7 @@ from provd.proxmox.credentials.files import ClusterCredentials
 from provd.store.admin import accounts
 from provd.store.cluster import created_cluster, node_machines, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, Store
 from provd.system.keys import RESTORE_KEY, KeyPair, Seal
 
@@ -191,7 +191,7 @@ class ClusterAccess:
         elif (row := created_cluster.get(db)) is not None:
             created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
-    def identify_by(self, db: Db, member: RememberedMember) -> None:
+    def identify_by(self, db: Db, member: KnownNode) -> None:
         """Recognize the cluster by another member or certificate. A configured one only for the sign-in."""
         if (row := created_cluster.get(db)) is not None and row.exists:
             created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))

@@ -24,7 +24,7 @@ from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.updates.versions import Versions
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.api.client import CorosyncFiles, Member, check_certificate
+from provd.proxmox.api.client import ApiClient, CorosyncFiles, check_certificate
 from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.commands import join as join_commands
 from provd.proxmox.commands import leave as leave_commands
@@ -45,9 +45,9 @@ from provd.proxmox.read.survey import (
     read_replication,
 )
 from provd.proxmox.read.versions import read_versions
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.shell import shell
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.system.keys import KeyPair
 from provd.system.ssh import Completed, Session, connect, learn_host_key
 
@@ -76,7 +76,7 @@ class CleanedUp:
 
 class ClusterAdmin:
     def __init__(
-        self, connection: ClusterConnection, keys: MemberKeys, ssh: SshSection, access: ClusterAccess
+        self, connection: ClusterConnection, keys: NodeKeys, ssh: SshSection, access: ClusterAccess
     ) -> None:
         self._connection = connection
         self._keys = keys
@@ -325,7 +325,7 @@ class ClusterAdmin:
 
     async def _enter(self, stack: AsyncExitStack, key: KeyPair, avoid: str) -> tuple[str, Session]:
         failures: list[str] = []
-        quorate = await self._quorate_member(avoid)
+        quorate = await self._quorate_node(avoid)
         for member in sorted(self._connection.remembered(), key=lambda one: one.name != quorate):
             if member.name.lower() == avoid.lower():
                 continue
@@ -339,7 +339,7 @@ class ClusterAdmin:
         raise ClusterFailed("; ".join(failures) or "no other node of the cluster is known")
 
     @asynccontextmanager
-    async def _connect(self, member: RememberedMember, key: KeyPair) -> AsyncIterator[Session]:
+    async def _connect(self, member: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
         """Raises `SshFailed`."""
         host_keys = await self._keys.of(member)
         async with AsyncExitStack() as stack:
@@ -358,13 +358,13 @@ class ClusterAdmin:
                 ) from exc
             yield session
 
-    async def _quorate_member(self, avoid: str) -> str:
+    async def _quorate_node(self, avoid: str) -> str:
         """The name of a member with quorum. Others can have an outdated /etc/pve."""
         with suppress(ClusterFailed):
             return (await self._reader(None, avoid)).node_name
         return ""
 
-    async def _reader(self, password: Secret | None, avoid: str = "") -> Member:
+    async def _reader(self, password: Secret | None, avoid: str = "") -> ApiClient:
         member, _ = await self._connection.reader(password, avoid={avoid})
         return member
 

@@ -7,8 +7,8 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import ANSWERED
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.api.client import CertificateChanged, Member
-from provd.proxmox.known_nodes import Candidate, KnownMembers
+from provd.proxmox.api.client import ApiClient, CertificateChanged
+from provd.proxmox.known_nodes import Candidate, KnownNodes
 from provd.store import hosts
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Fleet
@@ -21,7 +21,7 @@ measured."""
 
 
 class CertificateChanges:
-    def __init__(self, access: ClusterAccess, known: KnownMembers, store: Store, fleet: Fleet) -> None:
+    def __init__(self, access: ClusterAccess, known: KnownNodes, store: Store, fleet: Fleet) -> None:
         self._access = access
         self._known = known
         self._store = store
@@ -45,7 +45,9 @@ class CertificateChanges:
             "the certificate is new and no other node confirms it, disconnect and connect the cluster again"
         )
 
-    async def warn(self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: Member) -> None:
+    async def warn(
+        self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: ApiClient
+    ) -> None:
         """Report changed certificates, each once per day."""
         confirmed = {(one.address, one.fingerprint) for one in self._known.remembered()}
         for candidate, exc in changed:

@@ -24,22 +24,22 @@ from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import duration
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import (
+    ApiClient,
     CertificateChanged,
     ClusterStatus,
     LoginRefused,
-    Member,
     read_clock,
 )
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.certificate_changes import CertificateChanges
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.known_nodes import Candidate, KnownMembers
+from provd.proxmox.known_nodes import Candidate, KnownNodes
 from provd.proxmox.read.cache import is_dry_run, once_per_dry_run
 from provd.proxmox.read.own_guest import OwnGuest
 from provd.proxmox.read.survey import survey
 from provd.proxmox.ssh.kept_login import KeptLogins
 from provd.store.cluster import paused_replication
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Store, now
 from provd.store.guests import infrastructure_guests as servers
 from provd.store.guests import known_guests
@@ -68,7 +68,7 @@ PASSWORD_SECONDS = 10
 class Reached:
     """A member, and what it has just said. Whoever waits before a decision has to ask again."""
 
-    member: Member
+    member: ApiClient
     status: ClusterStatus
     fingerprints: Mapping[str, str] | None = None
     """None: it was not asked for them."""
@@ -97,7 +97,7 @@ class ClusterConnection:
         self.ssh_logins = KeptLogins()
         self.own_guest = OwnGuest()
         """As of the last survey."""
-        self.known = KnownMembers(access, store)
+        self.known = KnownNodes(access, store)
         self.certificates = CertificateChanges(access, self.known, store, fleet)
         self._searches: dict[str, _Search] = {}
         """The last one that has found each address."""
@@ -116,7 +116,7 @@ class ClusterConnection:
         known = (one.fingerprint for one in self.remembered() if one.address == str(section.existing_node))
         return evolve(section, join_fingerprint=next(known, section.join_fingerprint))
 
-    async def member(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Member:
+    async def member(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> ApiClient:
         """An online member that is not in `avoid`, if possible one with quorum.
 
         Logs in as root@pam with `password` or the configured one, else with the read-only token: a member
@@ -145,7 +145,7 @@ class ClusterConnection:
 
     async def reader(
         self, password: Secret | None = None, *, avoid: Collection[str] = ()
-    ) -> tuple[Member, object]:
+    ) -> tuple[ApiClient, object]:
         """Like `member`, but the member of a recent search is only asked whether it still has quorum.
 
         Also returns its present `ClusterStatus.ha_reply`, or None.
@@ -295,7 +295,7 @@ class ClusterConnection:
         with trio.move_on_after(CLOCK_SECONDS):
             async with trio.open_nursery() as nursery:
 
-                async def ask(member: RememberedMember) -> None:
+                async def ask(member: KnownNode) -> None:
                     with suppress(ClusterFailed):
                         there = await read_clock(member.address, self.section.api_port, member.fingerprint)
                         alike = near if abs(there - now()) <= CLOCK_TOLERANCE else far
@@ -318,7 +318,7 @@ class ClusterConnection:
         apart = duration(abs(difference).total_seconds())
         return f"the clock of provd's machine differs from the cluster's by {apart}"
 
-    def remembered(self) -> tuple[RememberedMember, ...]:
+    def remembered(self) -> tuple[KnownNode, ...]:
         return self.known.remembered()
 
     async def _find(
@@ -373,7 +373,7 @@ class ClusterConnection:
             return second_best
         raise _nobody(failures, avoid)
 
-    async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[Member, ClusterStatus]:
+    async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[ApiClient, ClusterStatus]:
         """With its last login, if the member still accepts it."""
         place = (candidate.address, self.section.api_port, candidate.fingerprint)
         if (member := self._logins.last(*place, login)) is not None:

@@ -12,11 +12,11 @@ from provd.config.provisioning import ProxmoxSection
 from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.lifecycle import State
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.api.client import ClusterStatus, Member, NodeStatus, read_clock
+from provd.proxmox.api.client import ApiClient, ClusterStatus, NodeStatus, read_clock
 from provd.store import hosts
 from provd.store.admin import accounts
 from provd.store.cluster import departures, node_machines, nodes
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, Store, now
 
 REMEMBER_AGAIN = timedelta(minutes=10)
@@ -41,14 +41,14 @@ class Candidate:
         return f"{self.name} ({self.address})" if self.name else self.address
 
 
-class KnownMembers:
+class KnownNodes:
     def __init__(self, access: ClusterAccess, store: Store) -> None:
         self._access = access
         self._store = store
         self._probed_at: dict[tuple[str, str, str], float] = {}
         """By former address, listed address and certificate."""
 
-    def listed_last(self) -> list[RememberedMember]:
+    def listed_last(self) -> list[KnownNode]:
         """`remembered` also keeps some that have left."""
         known = self.remembered()
         newest = max((one.seen_at for one in known), default=None)
@@ -57,7 +57,7 @@ class KnownMembers:
     def has_all(self, status: ClusterStatus) -> bool:
         return {one.name for one in self.listed_last()} == {node.name for node in status.nodes}
 
-    def remembered(self) -> tuple[RememberedMember, ...]:
+    def remembered(self) -> tuple[KnownNode, ...]:
         """The known members; none if they belong to another cluster than the configured one.
 
         Those that are leaving, or have just been removed, come last.
@@ -111,7 +111,7 @@ class KnownMembers:
         return list(ways.values())
 
     async def remember(
-        self, candidate: Candidate, member: Member, status: ClusterStatus, fingerprints: dict[str, str]
+        self, candidate: Candidate, member: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
     ) -> None:
         known = {one.name.lower(): one for one in self.remembered()}
         ours = str(self._access.section.existing_node)
@@ -119,7 +119,7 @@ class KnownMembers:
         if candidate.configured:
             configured = member.node_name.lower()
         at = now()
-        seen: list[RememberedMember] = []
+        seen: list[KnownNode] = []
         for node in status.nodes:
             old = known.get(node.name.lower())
             address = str(node.ip) if node.ip is not None else old.address if old is not None else None
@@ -129,9 +129,7 @@ class KnownMembers:
                 address = ours  # its address in the cluster's own network can differ
             # Members without a certificate or address are unusable.
             if address is not None and (fingerprint := fingerprints.get(node.name)):
-                seen.append(
-                    RememberedMember(name=node.name, address=address, fingerprint=fingerprint, seen_at=at)
-                )
+                seen.append(KnownNode(name=node.name, address=address, fingerprint=fingerprint, seen_at=at))
         # Keep the configured member even after its removal: it shows that the others belong to this cluster.
         # Also keep those that are leaving, because their old system must still be restarted.
         listed = {node.name.lower() for node in status.nodes}
@@ -171,12 +169,12 @@ class KnownMembers:
         self._probed_at = {key: trio.current_time()}
         return False
 
-    def _new_certificates(self, asked: Candidate, seen: Sequence[RememberedMember]) -> set[str]:
+    def _new_certificates(self, asked: Candidate, seen: Sequence[KnownNode]) -> set[str]:
         """None if `asked` belongs to a former cluster, which had a node at the same address."""
         known = self._store.read(accounts.certificates)
         return {one.fingerprint for one in seen} - known if asked.fingerprint in known else set()
 
-    def _new_identity(self, seen: Sequence[RememberedMember], served_by: Member) -> RememberedMember | None:
+    def _new_identity(self, seen: Sequence[KnownNode], served_by: ApiClient) -> KnownNode | None:
         """The member that identifies a created or connected cluster, if the former one has changed or left.
 
         For other clusters, the administrator has to change the configuration.
@@ -190,11 +188,11 @@ class KnownMembers:
         return rebuilt or next((one for one in seen if one.name == served_by.node_name), None)
 
 
-def is_configured(section: ProxmoxSection, one: RememberedMember) -> bool:
+def is_configured(section: ProxmoxSection, one: KnownNode) -> bool:
     return one.address == str(section.existing_node) or one.fingerprint == section.join_fingerprint
 
 
-def _is_changed(one: RememberedMember, old: RememberedMember | None) -> bool:
+def _is_changed(one: KnownNode, old: KnownNode | None) -> bool:
     if old is None or one.seen_at - old.seen_at > REMEMBER_AGAIN:
         return True
     return evolve(one, ssh_host_keys=old.ssh_host_keys, seen_at=old.seen_at) != old

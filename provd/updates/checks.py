@@ -39,7 +39,7 @@ class GuestChoice:
 
 
 @frozen(kw_only=True)
-class CheckedMember:
+class CheckedNode:
     report: PreflightReport
     facts: Facts
     updates: Updates
@@ -63,11 +63,11 @@ class CheckedMember:
 
 
 @frozen(eq=False)
-class MemberChecks:
+class NodeChecks:
     preflight: Preflight
     pending: PendingUpdates
 
-    async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedMember:
+    async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedNode:
         """Downloads the package lists. Raises `NotFound`."""
         found = await self._ask(host_id, "updated", choice, refresh=True)
         if found.report.blockers:
@@ -89,7 +89,7 @@ class MemberChecks:
             checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
         return _with(found, checks)
 
-    async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedMember:
+    async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedNode:
         """Raises `NotFound`."""
         found = await self._ask(host_id, "restarted", choice, refresh=False)
         if unpin and not found.report.blockers:
@@ -104,7 +104,7 @@ class MemberChecks:
         self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
     ) -> PreflightReport:
         """For the running operation."""
-        facts = evolve(await self.preflight.collect_member(host_id), busy=None)
+        facts = evolve(await self.preflight.collect_node(host_id), busy=None)
         found = _checked(facts, "restarted", updates, choice)
         if unpin:
             found = _without_pin(found)
@@ -113,7 +113,7 @@ class MemberChecks:
     async def preview(self, host_id: HostId) -> GuestPlan | str:
         """The plan of an update that may restart and shut down guests, or why there is none. Only reads."""
         choice = GuestChoice(restart_guests=True, shut_down_guests=True)
-        found = _checked(await self.preflight.collect_member(host_id), "updated", Updates(), choice)
+        found = _checked(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
         if found.report.blockers:
             return found.report.blockers[0].message
         absence = found.restart(is_updated=True)
@@ -123,7 +123,7 @@ class MemberChecks:
         unread = [one for one in (facts.migrations, facts.configs, facts.view) if isinstance(one, str)]
         return f"provd could not read them: {unread[0]}." if unread else plan_guests(absence, facts)
 
-    async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedMember:
+    async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedNode:
         choice = GuestChoice(restart_guests=restart_guests)
         found = await self._ask(host_id, "put into maintenance", choice, refresh=False)
         facts = found.facts
@@ -141,7 +141,7 @@ class MemberChecks:
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with(found, checks)
 
-    async def end_maintenance(self, host_id: HostId) -> CheckedMember:
+    async def end_maintenance(self, host_id: HostId) -> CheckedNode:
         found = await self._ask(host_id, "returned to service", GuestChoice(), refresh=False)
         name = found.facts.name
         if found.facts.in_maintenance or name in found.facts.away.closed:
@@ -150,9 +150,9 @@ class MemberChecks:
 
     async def _ask(
         self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
-    ) -> CheckedMember:
+    ) -> CheckedNode:
         self.pending.admin.forget_logins()
-        found = _checked(await self.preflight.collect_member(host_id), participle, Updates(), choice)
+        found = _checked(await self.preflight.collect_node(host_id), participle, Updates(), choice)
         facts = found.facts
         if found.report.blockers:
             return found
@@ -163,8 +163,8 @@ class MemberChecks:
         return _with(found, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)])
 
     async def _restart(
-        self, found: CheckedMember, alternative: str = "", *, is_updated: bool = False
-    ) -> CheckedMember:
+        self, found: CheckedNode, alternative: str = "", *, is_updated: bool = False
+    ) -> CheckedNode:
         """`alternative` is added to the advice of each check that blocks."""
         absence, boot = found.restart(is_updated=is_updated), list[Check]()
 
@@ -206,15 +206,15 @@ class MemberChecks:
         ]
 
 
-def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedMember:
+def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedNode:
     report = PreflightReport(
         host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
     )
     checks = [running_member(facts), *filter(None, [unread_maintenance(facts)])]
-    return _with(CheckedMember(report=report, facts=facts, updates=updates, choice=choice), checks)
+    return _with(CheckedNode(report=report, facts=facts, updates=updates, choice=choice), checks)
 
 
-def _without_pin(found: CheckedMember) -> CheckedMember:
+def _without_pin(found: CheckedNode) -> CheckedNode:
     check = check_unpin(found.facts.name, found.updates)
     return _with(evolve(found, updates=found.updates.unpinned, unpins=found.updates.can_unpin), [check])
 
@@ -243,6 +243,6 @@ def running_member(facts: Facts) -> Check:
     return ok("member", f"{name} is an online node of the cluster.")
 
 
-def _with(found: CheckedMember, checks: Sequence[Check]) -> CheckedMember:
+def _with(found: CheckedNode, checks: Sequence[Check]) -> CheckedNode:
     final = (evolve(one, final=one.blocks) for one in checks)
     return evolve(found, report=evolve(found.report, checks=(*found.report.checks, *final)))

@@ -74,13 +74,13 @@ _RESTARTING = (
         "Prepare to restart",
         _if_restarted(replication.SUSPEND_REPLICATION, prepare.HOLD_CEPH, fencing.DISARM_HA),
     ),
-    Phase("restart", "Restart", _if_restarted(reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT)),
+    Phase("restart", "Restart", _if_restarted(reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT)),
     Phase(
         "return",
         "Return to service",
         [
             *_if_restarted(reboot.CHECK_KERNEL),
-            verify.VERIFY_MEMBER,
+            verify.VERIFY_NODE,
             _always_if_owed(shutdown.START_AGAIN),
             _always_if_owed(fencing.ARM_HA),
             _if_owed(ceph.END_NOOUT),
@@ -155,7 +155,7 @@ RETURN = Definition(
             "Return to service",
             [
                 prepare.WAIT_FOR_TURN,
-                verify.VERIFY_MEMBER,
+                verify.VERIFY_NODE,
                 _if_owed(ceph.END_NOOUT),
                 _if_owed(replication.RESUME_REPLICATION),
                 evolve(guests.END_MAINTENANCE_AND_WAIT, when=_was_drained),

@@ -25,7 +25,7 @@ from provd.domain.updates.packages import Updates
 from provd.domain.updates.rollout import (
     Expire,
     Finish,
-    MemberOptions,
+    NodeOptions,
     Pause,
     Rebuild,
     Renewal,
@@ -56,14 +56,12 @@ SETTLE_SECONDS = 15 * 60.0
 """How long the cluster may need to settle before the renewal pauses."""
 
 
-class MemberStarter(Protocol):
+class NodeStarter(Protocol):
     """Starts a kind of operation for a renewal."""
 
-    async def check_member(
-        self, host_id: HostId, options: MemberOptions
-    ) -> tuple[PreflightReport, Facts]: ...
+    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]: ...
 
-    async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation: ...
+    async def start_node(self, host_id: HostId, by: str, options: Renewal) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -112,7 +110,7 @@ class Waiting:
 @frozen(kw_only=True, eq=False)
 class ClusterRenewer:
     fleet: Fleet
-    starters: Mapping[Kind, MemberStarter]
+    starters: Mapping[Kind, NodeStarter]
     passwords: ClusterPasswords
     protection: Protection
     survey: Callable[[], Awaitable[Survey]]
@@ -142,7 +140,7 @@ class ClusterRenewer:
     async def _check_each(
         self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool
     ) -> list[tuple[PreflightReport, Facts]]:
-        check = self.starters[kind].check_member
+        check = self.starters[kind].check_node
         if kind is Kind.REBUILD:
             return [await check(host.id, request) for host in chosen]
         found: dict[HostId, tuple[PreflightReport, Facts]] = {}
@@ -168,7 +166,7 @@ class ClusterRenewer:
             return evolve(options, restart_hosts=False)
         if own is None or not options.restart_hosts or not self.protection.own_guest_on(host):
             return options
-        report, _ = await self.starters[Kind.UPDATE].check_member(host.id, options)
+        report, _ = await self.starters[Kind.UPDATE].check_node(host.id, options)
         return evolve(options, restart_hosts=keeps_running(own, report.outlook))
 
     async def start(
@@ -326,7 +324,7 @@ class ClusterRenewer:
             if worse := rollout_checks.worsened(survey, renewal.accepted_troubles, turn, owed):
                 return worse
             try:
-                await self._start_member(turn, renewal)
+                await self._start_node(turn, renewal)
                 return []
             except StoreUnavailable:
                 raise
@@ -336,13 +334,13 @@ class ClusterRenewer:
         await self.pause(problem)
         return []
 
-    async def _start_member(self, turn: Turn, renewal: Renewal) -> None:
+    async def _start_node(self, turn: Turn, renewal: Renewal) -> None:
         seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
         with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
             if renewal.is_scheduled:
                 self.fleet.store.read(schedule.require_no_failure)
                 renewal = await self.unattended(self.fleet.host(turn.host_id), renewal)
-            await self.starters[renewal.kind].start_member(turn.host_id, renewal.started_by, renewal)
+            await self.starters[renewal.kind].start_node(turn.host_id, renewal.started_by, renewal)
 
     async def _finish(self) -> None:
         def write(change: Change) -> None:

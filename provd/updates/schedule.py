@@ -65,7 +65,7 @@ class UpdateScheduler:
     fleet: Fleet
     renewer: ClusterRenewer
     pending: PendingUpdates
-    find_members: Callable[[], Awaitable[object]]
+    find_nodes: Callable[[], Awaitable[object]]
     clock: Callable[[], datetime] = now
 
     def __attrs_post_init__(self) -> None:
@@ -215,7 +215,7 @@ class UpdateScheduler:
             shut_down_guests=schedule.shut_down_guests,
             restart_hosts=schedule.restart_hosts,
         )
-        await self.find_members()
+        await self.find_nodes()
         if not (members := self.pending.members()):
             raise Conflict("no node of the cluster is registered as a host")
         cluster = (await self.renewer.survey()).cluster

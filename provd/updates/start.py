@@ -9,11 +9,11 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import MemberOptions, Renewal, Window
+from provd.domain.updates.rollout import NodeOptions, Renewal, Window
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
-from provd.updates.checks import CheckedMember, GuestChoice, MemberChecks
+from provd.updates.checks import CheckedNode, GuestChoice, NodeChecks
 
 
 @frozen(kw_only=True)
@@ -79,28 +79,26 @@ class ClusterUpdateRequest(UpdateRequest):
         return ()
 
 
-def _unpins(request: RestartRequest | MemberOptions) -> bool:
+def _unpins(request: RestartRequest | NodeOptions) -> bool:
     return isinstance(request, RestartRequest) and request.unpin_kernel
 
 
-def _choice(request: _GuestRequest | MemberOptions) -> GuestChoice:
+def _choice(request: _GuestRequest | NodeOptions) -> GuestChoice:
     return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
 
 
 @frozen(eq=False)
 class RestartStarter:
-    checks: MemberChecks
+    checks: NodeChecks
     operations: Operations
 
-    async def check_member(
-        self, host_id: HostId, options: RestartRequest | MemberOptions
+    async def check_node(
+        self, host_id: HostId, options: RestartRequest | NodeOptions
     ) -> tuple[PreflightReport, Facts]:
         found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
         return found.report, found.facts
 
-    async def start_member(
-        self, host_id: HostId, by: str, options: RestartRequest | MemberOptions
-    ) -> Operation:
+    async def start_node(self, host_id: HostId, by: str, options: RestartRequest | NodeOptions) -> Operation:
         """Raises `BlockedByChecks`."""
         found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
         return await _start(self.operations, Kind.RESTART, found, by, drain=found.drains, restart=True)
@@ -108,19 +106,17 @@ class RestartStarter:
 
 @frozen(eq=False)
 class UpdateStarter:
-    checks: MemberChecks
+    checks: NodeChecks
     operations: Operations
 
-    async def check(self, host_id: HostId, request: UpdateRequest | MemberOptions) -> CheckedMember:
+    async def check(self, host_id: HostId, request: UpdateRequest | NodeOptions) -> CheckedNode:
         return await self.checks.update(host_id, _choice(request), restart=request.restart_hosts)
 
-    async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
+    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
         found = await self.check(host_id, options)
         return found.report, found.facts
 
-    async def start_member(
-        self, host_id: HostId, by: str, options: UpdateRequest | MemberOptions
-    ) -> Operation:
+    async def start_node(self, host_id: HostId, by: str, options: UpdateRequest | NodeOptions) -> Operation:
         """Raises `BlockedByChecks`, like the following methods."""
         found = await self.check(host_id, options)
         return await _start(
@@ -144,7 +140,7 @@ class UpdateStarter:
 async def _start(
     operations: Operations,
     kind: Kind,
-    found: CheckedMember,
+    found: CheckedNode,
     by: str,
     *,
     is_scheduled: bool = False,

@@ -41,7 +41,7 @@ from provd.provisioning.add.start import MachineAdder
 from provd.provisioning.callbacks.boot_scripts import BootScripts
 from provd.provisioning.callbacks.installer_requests import InstallerRequests
 from provd.provisioning.callbacks.live_reports import LiveReports
-from provd.provisioning.hosts.import_nodes import MemberImporter
+from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.hosts.mark_ready import ReadyMarker
 from provd.provisioning.hosts.register import HostRegistry
 from provd.provisioning.manual_install.start import SystemAdder
@@ -54,7 +54,7 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.own_token import OwnToken
 from provd.proxmox.credentials.passwords import ClusterPasswords
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.recovery.forecast.service import Forecasts
 from provd.recovery.move.start import MoveStarter
 from provd.recovery.replace.start import ReplaceStarter
@@ -97,7 +97,7 @@ class Parts:
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator
     cluster_connector: ClusterConnector
-    member_importer: MemberImporter
+    node_importer: NodeImporter
     machine_adder: MachineAdder
     system_adder: SystemAdder
     cluster_renewer: ClusterRenewer
@@ -112,7 +112,7 @@ class Parts:
     saved_files: SavedFiles
     passwords: ClusterPasswords
     cluster_connection: ClusterConnection
-    member_machines: MemberMachines
+    node_machines: NodeMachines
     cluster_monitor: ClusterMonitor
     node_watch: NodeWatch
     judge: Judge

@@ -23,7 +23,7 @@ from provd.domain.checks import Check, Result, checks_view
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.files import ClusterCredentials
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import nodes
@@ -67,7 +67,7 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
                 access = cluster_access(section, store, **asdict(credentials, recurse=False))
                 connection = ClusterConnection(access, store, fleet, logins)
                 ssh = SshSection(port=ssh_port)
-                return ClusterMonitor(access, ssh, connection, MemberKeys(fleet, ssh), fleet)
+                return ClusterMonitor(access, ssh, connection, NodeKeys(fleet, ssh), fleet)
 
             yield Lab(cluster, store, open_watch(), open_watch)
 

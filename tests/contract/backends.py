@@ -19,7 +19,7 @@ from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.text.secrets import Secret
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.logins import Logins
 from provd.system import ssh
 from provd.system.private_key import parse_private_key
@@ -58,7 +58,7 @@ class Pve:
     """A cluster of three nodes with one vote each."""
 
     nodes: list[Node]
-    api: Member
+    api: ApiClient
     """Of the first node, as root@pam."""
     release: tuple[int, ...]
     local: str

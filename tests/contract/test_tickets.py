@@ -1,6 +1,6 @@
 """The ticket with which provd reads a cluster while it cannot renew its token."""
 
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.credentials import commands
 from provd.proxmox.read.survey import survey
 
@@ -10,7 +10,7 @@ async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve
     token = commands.parse_token(await node.output(commands.add_token_command(user, None)))
     scratch.afterwards(node.run, commands.remove_user_command(user))
     ticket = commands.parse_ticket(await node.output(commands.ticket_command(user)))
-    member = Member(pve.api.name, pve.api.client)
+    member = ApiClient(pve.api.name, pve.api.client)
     assert await member.use_stand_in(token, ticket)
     assert (await survey(member)).ha_services is not None
     assert (await member.send("DELETE", f"/access/users/{user}")).status_code == 401

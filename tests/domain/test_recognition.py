@@ -4,7 +4,7 @@ import pytest
 
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Identity, Match, compare
-from provd.domain.cluster.recognition import MemberMachine, recognize
+from provd.domain.cluster.recognition import NodeMachine, recognize
 from provd.domain.hosts import Mac
 
 BMC = 99
@@ -20,12 +20,10 @@ def machine(*cards, serials=()):
 
 
 MEMBERS = [
-    MemberMachine(
-        name="pve1", addresses=("10.0.0.1",), machine=machine(1, 11, BMC, serials=("BRD1", "CASE"))
-    ),
-    MemberMachine(name="pve2", machine=machine(2, BMC, serials=("BRD2", "CASE"))),
-    MemberMachine(name="unread", addresses=("10.0.0.3",)),
-    MemberMachine(name="old", machine=machine(2, 4), former=True),
+    NodeMachine(name="pve1", addresses=("10.0.0.1",), machine=machine(1, 11, BMC, serials=("BRD1", "CASE"))),
+    NodeMachine(name="pve2", machine=machine(2, BMC, serials=("BRD2", "CASE"))),
+    NodeMachine(name="unread", addresses=("10.0.0.3",)),
+    NodeMachine(name="old", machine=machine(2, 4), former=True),
 ]
 
 

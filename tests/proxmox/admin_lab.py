@@ -21,7 +21,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, open_store
@@ -74,7 +74,7 @@ class Lab:
     def admin_with(self, key: KeyPair | None) -> ClusterAdmin:
         ssh = SshSection(user=getpass.getuser(), port=self.cluster.read().ssh_port)
         access = cluster_access(self.connection.section, self.store, token=READS, key=key)
-        return ClusterAdmin(self.connection, MemberKeys(self.fleet, ssh), ssh, access)
+        return ClusterAdmin(self.connection, NodeKeys(self.fleet, ssh), ssh, access)
 
 
 @asynccontextmanager
@@ -99,7 +99,7 @@ async def open_admin(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
             connection = ClusterConnection(access, store, fleet, logins)
             cluster.authorize(key.public_line)
             ssh = SshSection(user=getpass.getuser(), port=cluster.read().ssh_port)
-            admin = ClusterAdmin(connection, MemberKeys(fleet, ssh), ssh, access)
+            admin = ClusterAdmin(connection, NodeKeys(fleet, ssh), ssh, access)
             await admin.cluster(None, avoid="nobody")
             async with connection.ssh_logins.keep():
                 yield Lab(admin, connection, members, store, fleet)

@@ -16,7 +16,7 @@ from example_config import cluster_access
 from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.text.secrets import Secret
 from provd.proxmox import known_nodes
-from provd.proxmox.api.client import LoginRefused, Member, read_clock
+from provd.proxmox.api.client import ApiClient, LoginRefused, read_clock
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
@@ -275,7 +275,7 @@ async def test_removes_a_member(tmp_path: Path) -> None:
         assert sorted(lab.remembered()) == ["pve1", "pve2"]
 
 
-async def refused(member: Member, name: str) -> str:
+async def refused(member: ApiClient, name: str) -> str:
     with pytest.raises(ClusterFailed) as caught:
         await member.delete_node(name)
     return str(caught.value)
@@ -423,7 +423,7 @@ async def test_keeps_pinned_host_keys(tmp_path: Path) -> None:
 async def test_another_cluster_is_configured(tmp_path: Path) -> None:
     """Members of the old cluster are not used, and are forgotten after the first connection."""
     async with open_lab(tmp_path / "new", size=2) as lab:
-        stranger = nodes.RememberedMember(name="pve2", address="127.78.9.9", fingerprint=WRONG, seen_at=now())
+        stranger = nodes.KnownNode(name="pve2", address="127.78.9.9", fingerprint=WRONG, seen_at=now())
         await lab.store.write(lambda db: nodes.remember(db, [stranger, evolve(stranger, name="old")]))
         await lab.store.write(lambda db: nodes.pin_host_keys(db, "pve2", ["ssh-ed25519 AAAA"]))
         assert lab.connection.remembered() == ()

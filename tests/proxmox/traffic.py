@@ -7,7 +7,7 @@ from unittest.mock import patch
 from attrs import Factory, define
 
 from provd.proxmox import admin
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 
 
 @define
@@ -22,7 +22,7 @@ class Traffic:
 def counting():
     traffic = Traffic()
 
-    async def send(member, method, path, *more, real=Member.send):
+    async def send(member, method, path, *more, real=ApiClient.send):
         traffic.requests[path] += 1
         return await real(member, method, path, *more)
 
@@ -31,7 +31,7 @@ def counting():
         return real(address, *more)
 
     with (
-        patch.object(Member, "send", send),
+        patch.object(ApiClient, "send", send),
         patch.object(admin, "connect", connect),
     ):
         yield traffic

@@ -5,12 +5,12 @@ from datetime import timedelta
 from attrs import evolve
 
 from provd.store.cluster import nodes
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Store, now
 
 
-def member(name: str) -> RememberedMember:
-    return RememberedMember(name=name, address="10.0.0.1", fingerprint="AA:BB", seen_at=now())
+def member(name: str) -> KnownNode:
+    return KnownNode(name=name, address="10.0.0.1", fingerprint="AA:BB", seen_at=now())
 
 
 async def test_lists_the_most_recently_seen_members_first(store: Store) -> None:

@@ -66,7 +66,7 @@ class Lab:
             fleet=self.fleet,
             renewer=self.renewer,
             pending=self,
-            find_members=self.survey,
+            find_nodes=self.survey,
             clock=self.now,
         )
 
@@ -93,7 +93,7 @@ class Lab:
         report = UpdateReport(at=self.now(), updates=self.found)
         await self.store.write(lambda db: [pending.put_report(db, host.id, report) for host in chosen])
 
-    async def check_member(self, host_id, options):
+    async def check_node(self, host_id, options):
         await trio.sleep(self.check_seconds)
         host = self.fleet.host(host_id)
         report = PreflightReport(
@@ -101,8 +101,8 @@ class Lab:
         )
         return report, SimpleNamespace(host=host, restoration=SimpleNamespace(unarchived=None))
 
-    async def start_member(self, host_id, by, options):
-        report, facts = await self.check_member(host_id, options)
+    async def start_node(self, host_id, by, options):
+        report, facts = await self.check_node(host_id, options)
         report.raise_if_blocked()
         operation = await self.fleet.change(
             lambda it: operations.open_(it.db, facts.host, Kind.UPDATE, by, it.at)

@@ -21,7 +21,7 @@ from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.node_reader import MemberReader
+from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.run import run_checks
 from provd.store import activity, operations
@@ -300,8 +300,8 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.power,
         parts.rebuild_starter.preflight.comeback,
         RestorationReader(parts.config, parts.old_system),
-        parts.member_machines,
-        MemberReader(parts.member_machines.admin, parts.cluster_connection),
+        parts.node_machines,
+        NodeReader(parts.node_machines.admin, parts.cluster_connection),
     )
     report = run_checks(await preflight.collect(host.id))
     assert [check.name for check in report.blockers] == ["cluster"]

@@ -125,7 +125,7 @@ def is_provd(status: int, body: bytes) -> bool:
 # --- the cluster ----------------------------------------------------------------------------------
 
 
-async def check_member(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
+async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
     """Whether the configured member responds with the expected certificate and a correct clock."""
     node = section.existing_node
     if node is None:

@@ -284,4 +284,4 @@ async def check_image_url(environment: Environment) -> Iterable[Check]:
 
 
 async def check_cluster(config: Config) -> Iterable[Check]:
-    return await addresses.check_member(config.proxmox, clock.now())
+    return await addresses.check_node(config.proxmox, clock.now())

@@ -24,7 +24,7 @@ from provd.proxmox.credentials.others import find_others, remove_others
 from provd.proxmox.credentials.own_token import create_token
 from provd.store import operations
 from provd.store.admin import self_backup
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair, Seal
@@ -106,7 +106,7 @@ class Handover:
 
         await self.fleet.change(save, deletes_secrets=True)
 
-    async def _get_own_access(self, member: RememberedMember) -> None:
+    async def _get_own_access(self, member: KnownNode) -> None:
         """Both are saved when they have worked. The next attempt replaces those of an interrupted one."""
         if running := [one for one in self.fleet.store.read(operations.active) if not one.paused]:
             raise ClusterFailed(
@@ -132,7 +132,7 @@ class Handover:
 
         await self.fleet.change(save, deletes_secrets=True)
 
-    async def _lock_out(self, former: Former, member: RememberedMember) -> list[str]:
+    async def _lock_out(self, former: Former, member: KnownNode) -> list[str]:
         """It also removes credentials that the former provd got after its last copy."""
         own = self.access.credentials
         accepts = partial(self.verifier.accepts_token, member)

@@ -11,11 +11,11 @@ from provd.cluster.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import OutsideFailed
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.api.client import LoginRefused, Member
+from provd.proxmox.api.client import ApiClient, LoginRefused
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.store.cluster import departures
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import Fleet
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
@@ -91,7 +91,7 @@ class Lockout:
         members = [one for one in self.connection.remembered() if one.name.lower() not in gone]
         undecided = trio.Event()
 
-        async def ask(member: RememberedMember) -> None:
+        async def ask(member: KnownNode) -> None:
             if member is not members[0]:
                 with trio.move_on_after(HEAD_START):
                     await undecided.wait()
@@ -107,11 +107,11 @@ class Lockout:
                     nursery.start_soon(ask, member)
         return verdicts
 
-    async def ask(self, member: RememberedMember, token: ApiToken, key: KeyPair) -> Verdict:
+    async def ask(self, member: KnownNode, token: ApiToken, key: KeyPair) -> Verdict:
         """Raises `OutsideFailed` if the member does not tell."""
         async with open_client(fingerprint=member.fingerprint) as client:
             with suppress(LoginRefused):
-                api = Member.at(member.address, self.verifier.api_port, client)
+                api = ApiClient.at(member.address, self.verifier.api_port, client)
                 await api.use_token(token)
                 status = await api.status()
                 return Verdict.ACCEPTED if status.name and status.quorate else Verdict.NO_QUORUM

@@ -15,7 +15,7 @@ from provd.admin.self_backup.file_format import HEAD, HEAD_BYTES, is_copy
 from provd.domain.errors import ClusterFailed, OutsideFailed, SshFailed
 from provd.domain.text.wording import size
 from provd.host_os.config_backup.unpackaged_files import COPIES
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Session
@@ -75,7 +75,7 @@ async def list_copies(session: Session) -> dict[str, int]:
     return {name: int(count) for name, _, count in rows if is_copy(name) and count.isdecimal()}
 
 
-async def read_heads(root: Member) -> list[bytes]:
+async def read_heads(root: ApiClient) -> list[bytes]:
     """The start of each copy, newest first. It needs only root's password, and no quorum."""
     done = await run_as_root(root, _command("heads", str(HEAD_BYTES)))
     if done.exit_status != 0:

@@ -27,7 +27,7 @@ from provd.proxmox.credentials.files import ClusterCredentials
 from provd.store import activity, hosts, images
 from provd.store.admin import accounts, self_backup, settings, takeover
 from provd.store.cluster import created_cluster, nodes, own_access
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, open_store
 from provd.store.updates import schedule
 from provd.system.keys import STATE_FILE_NAME, KeyPair, Seal
@@ -46,7 +46,7 @@ class Adoption:
     skipped: list[str]
     passed: list[tuple[str, str]]
     """The name and place of later copies that this state may replace."""
-    contact: RememberedMember | None
+    contact: KnownNode | None
     """A member that the operator has just verified, if provd is not connected."""
     at: datetime
     by: str

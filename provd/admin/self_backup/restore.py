@@ -21,7 +21,7 @@ from provd.admin.self_backup.write import Copies
 from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, Refused, StoreDamaged, StoreError
 from provd.proxmox.credentials.files import credentials_dir
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, open_store
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
 
@@ -52,7 +52,7 @@ class _Found:
     """None: the owner has uploaded a file."""
     cluster: str = ""
     """The one that provd has reached."""
-    contact: RememberedMember | None = None
+    contact: KnownNode | None = None
 
 
 @define(eq=False)

@@ -25,7 +25,7 @@ SOURCES: Mapping[str, tuple[str, str]] = {
 """The package that has each file, and its path there."""
 
 LARGEST_PACKAGE = 16 << 20
-MEMBER_HEADER = 60
+NODE_HEADER = 60
 """Of an archive in the format of `ar`: the name in 16 bytes, the size in 10 bytes at 48 (deb(5))."""
 
 
@@ -56,11 +56,11 @@ def find_files(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
     at, end = start + len(b"!<arch>\n"), start + size
     while at < end:
         file.seek(at)
-        header = file.read(MEMBER_HEADER)
+        header = file.read(NODE_HEADER)
         digits = header[48:58].strip()
         if not digits.isdigit():
             break
-        at += MEMBER_HEADER
+        at += NODE_HEADER
         if header.startswith(b"data.tar"):
             return at, min(at + int(digits), end)
         at += int(digits) + int(digits) % 2

@@ -40,11 +40,11 @@ class ShimFinder:
                 self.boot.use_signed_loaders(self.images_dir / used)
             if used and not self.boot.has_shim and trio.current_time() >= retry_at:
                 retry_at = trio.current_time() + RETRY_SECONDS
-                await self._copy_from_member(self.images_dir / used)
+                await self._copy_from_node(self.images_dir / used)
                 self.boot.use_signed_loaders(self.images_dir / used)
             await changed.wait()
 
-    async def _copy_from_member(self, image: Path) -> None:
+    async def _copy_from_node(self, image: Path) -> None:
         """Copy both into the directory of an image."""
         try:
             with trio.fail_after(COPY_SECONDS):

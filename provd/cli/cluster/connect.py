@@ -45,7 +45,7 @@ def connect(
         name = click.prompt("Name of the cluster", "homelab", err=True)
         imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
     click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
-    print_members(imported, output)
+    print_nodes(imported, output)
     if not print_others(imported):
         return
     if imported["other_copies"] and sys.stdin.isatty() and click.confirm("Recover it?", True, err=True):
@@ -89,12 +89,12 @@ def import_members(client: Client, server_type: str | None, output: str) -> None
     Nothing is changed on them. The exit code is 3 if one could not be imported.
     """
     imported = client.post("/api/cluster/import", {"server_type": server_type})
-    print_members(imported, output)
+    print_nodes(imported, output)
     if any(one["host_id"] is None for one in imported["members"]):
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def print_members(imported: Json, output: str) -> None:
+def print_nodes(imported: Json, output: str) -> None:
     if output == "json":
         print_json(imported)
         return

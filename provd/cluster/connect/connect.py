@@ -27,13 +27,13 @@ from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
 from provd.provisioning.add.create_cluster import forget_cluster, not_undone, require_no_operations
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.api.client import ClusterStatus, Member
+from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store.baremetal import selftests
 from provd.store.cluster import nodes
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import Change, Fleet
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
@@ -64,12 +64,12 @@ class ConnectRequest:
 class RootLogin:
     request: ConnectRequest
     address: IPAddress
-    root: Member
+    root: ApiClient
     status: ClusterStatus
 
-    def member(self, at: datetime) -> RememberedMember:
+    def member(self, at: datetime) -> KnownNode:
         name, fingerprint = self.root.node_name, self.request.fingerprint
-        return RememberedMember(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
+        return KnownNode(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
 
 
 @frozen(kw_only=True, eq=False)
@@ -77,7 +77,7 @@ class ClusterConnector:
     config: Config
     access: ClusterAccess
     connection: ClusterConnection
-    member_keys: MemberKeys
+    node_keys: NodeKeys
     fleet: Fleet
     settings: Settings
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
@@ -88,9 +88,7 @@ class ClusterConnector:
 
     @property
     def verifier(self) -> Verifier:
-        return Verifier(
-            ssh=self.config.ssh, api_port=self.config.proxmox.api_port, member_keys=self.member_keys
-        )
+        return Verifier(ssh=self.config.ssh, api_port=self.config.proxmox.api_port, node_keys=self.node_keys)
 
     async def find(self, address: str) -> tuple[IPAddress, str]:
         """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
@@ -133,7 +131,7 @@ class ClusterConnector:
             self._require_no_cluster()
             self.fleet.store.read(require_no_operations)
             address = await self._resolve(request.address)
-            root = Member.at(str(address), port, client)
+            root = ApiClient.at(str(address), port, client)
             await log_in(root, request.password, request.second_factor)
             if self.access.configured_fingerprint:
                 listed = (request.fingerprint, *(await root.fingerprints()).values())
@@ -280,7 +278,7 @@ def _missing(name: str, advice: str) -> Invalid:
 
 
 async def _cluster_of(
-    root: Member, status: ClusterStatus, new_name: str | None
+    root: ApiClient, status: ClusterStatus, new_name: str | None
 ) -> tuple[str, ClusterOfOne | None]:
     """Its name, and the plan if it has to be created. Raises `Conflict` if provd cannot use it."""
     if status.name is None:

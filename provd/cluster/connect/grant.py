@@ -18,7 +18,7 @@ from provd.config.provisioning import SshSection
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.api_token import ApiToken
@@ -42,7 +42,7 @@ class Granted:
 class Grant:
     """One attempt. It remembers what `undo` has to remove."""
 
-    root: Member
+    root: ApiClient
     """Logged in as root@pam."""
     address: IPAddress
     ssh: SshSection
@@ -63,7 +63,7 @@ class Grant:
             said = one_line(done.stdout) or "no output"
             raise ClusterFailed(f"the SSH key could not be added on {self.root.node_name}: {said}")
         port, token = await self._on_any_port(host_keys)
-        await Member(self.root.name, self.root.client).use_token(token)
+        await ApiClient(self.root.name, self.root.client).use_token(token)
         return Granted(token=token, host_keys=host_keys, port=port)
 
     async def _on_any_port(self, host_keys: Sequence[str]) -> tuple[int, ApiToken]:

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
-from provd.proxmox.api.client import CertificateChanged, Member, Ticket
+from provd.proxmox.api.client import ApiClient, CertificateChanged, Ticket
 
 KINDS = {
     "totp": ("the code of your authenticator app", r"[0-9]{6,8}"),
@@ -23,7 +23,7 @@ KINDS = {
 FIELD = "second_factor"
 
 
-async def log_in(member: Member, password: Secret, second_factor: Secret | None) -> None:
+async def log_in(member: ApiClient, password: Secret, second_factor: Secret | None) -> None:
     """As root@pam. Raises `Invalid` for what the operator has entered, and `ClusterFailed`."""
     try:
         ticket = await member.request_ticket(password)

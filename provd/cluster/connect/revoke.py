@@ -7,12 +7,12 @@ from attrs import frozen
 
 from provd.config.provisioning import SshSection
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import LoginRefused, Member
+from provd.proxmox.api.client import ApiClient, LoginRefused
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.ssh.host_keys import MemberKeys
+from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.proxmox.ssh.key_removal import remove_key_command
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 from provd.system.ssh import AuthRefused, Session, connect
@@ -32,35 +32,35 @@ class Verifier:
 
     ssh: SshSection
     api_port: int
-    member_keys: MemberKeys
+    node_keys: NodeKeys
 
     @asynccontextmanager
-    async def log_in(self, member: RememberedMember, key: KeyPair) -> AsyncIterator[Session]:
-        host_keys = await self.member_keys.of(member)
+    async def log_in(self, member: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
+        host_keys = await self.node_keys.of(member)
         async with connect(member.address, self.ssh.port, self.ssh.user, key, host_keys) as session:
             yield session
 
-    async def accepts_key(self, member: RememberedMember, key: KeyPair) -> bool:
+    async def accepts_key(self, member: KnownNode, key: KeyPair) -> bool:
         try:
             async with self.log_in(member, key):
                 return True
         except AuthRefused:
             return False
 
-    async def accepts_token(self, member: RememberedMember, token: ApiToken) -> bool:
+    async def accepts_token(self, member: KnownNode, token: ApiToken) -> bool:
         return await accepts_token(member, self.api_port, token)
 
 
-async def accepts_token(member: RememberedMember, port: int, token: ApiToken) -> bool:
+async def accepts_token(member: KnownNode, port: int, token: ApiToken) -> bool:
     async with open_client(fingerprint=member.fingerprint) as client:
         try:
-            await Member.at(member.address, port, client).use_token(token)
+            await ApiClient.at(member.address, port, client).use_token(token)
         except LoginRefused:
             return False
     return True
 
 
-async def revoke(verifier: Verifier, member: RememberedMember, key: KeyPair, token: ApiToken) -> None:
+async def revoke(verifier: Verifier, member: KnownNode, key: KeyPair, token: ApiToken) -> None:
     """The key goes last, so that a failed attempt can be repeated.
 
     Raises `ClusterFailed` and `SshFailed`. The caller sets the deadline.

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.errors import ClusterFailed, Conflict, NeedsAnswer
 from provd.domain.hosts import IPAddress
-from provd.proxmox.api.client import ClusterStatus, Member
+from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.ssh.shell import shell
 from provd.system.polling import Pauses
 from provd.system.ssh import Session
@@ -27,7 +27,7 @@ class ClusterOfOne:
     """That of the node's host name, as Proxmox VE would choose. provd may reach it through a VPN."""
 
     @classmethod
-    async def plan(cls, root: Member, status: ClusterStatus, name: str | None) -> "ClusterOfOne":
+    async def plan(cls, root: ApiClient, status: ClusterStatus, name: str | None) -> "ClusterOfOne":
         """`name` is the owner's consent. Raises `Conflict`, and changes nothing."""
         # A member whose corosync does not run reports the same status as a single node.
         if await root.config_nodes():
@@ -48,7 +48,7 @@ class ClusterOfOne:
             )
         return cls(name=name, link=link)
 
-    async def create(self, root: Member, session: Session) -> None:
+    async def create(self, root: ApiClient, session: Session) -> None:
         """Returns when the API reports the cluster with quorum. Raises `ClusterFailed` and `SshFailed`.
 
         The session outlasts the restart of pve-cluster, during which no key or ticket is valid.

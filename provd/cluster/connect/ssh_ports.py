@@ -3,7 +3,7 @@
 import re
 from importlib.resources import files
 
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import run_as_root
 from provd.proxmox.ssh.shell import shell
 
@@ -17,7 +17,7 @@ def parse_ports(line: str) -> list[int]:
     return [one for one in dict.fromkeys(numbers) if 0 < one < 1 << 16]
 
 
-async def other_ports(root: Member, failed: int) -> list[int]:
+async def other_ports(root: ApiClient, failed: int) -> list[int]:
     """Raises `ClusterFailed`."""
     found = parse_ports((await run_as_root(root, COMMAND)).stdout)
     return [one for one in found if one != failed][:MOST_PORTS]

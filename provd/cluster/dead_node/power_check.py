@@ -9,14 +9,14 @@ from attrs import Factory, frozen
 from provd.baremetal.power.control import PowerControl
 from provd.domain.baremetal.power import PowerFailed, PowerState
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.manual_install import HandInstalled
 from provd.provisioning.preflight.collect import POWER_SECONDS
 from provd.proxmox.api.client import check_certificate
-from provd.proxmox.read.node_machines import PROBE_SECONDS, MemberMachines
+from provd.proxmox.read.node_machines import PROBE_SECONDS, NodeMachines
 from provd.store.cluster import node_machines
 from provd.system.ports import listening
 
@@ -35,7 +35,7 @@ class SignsOfLife:
 
 @frozen(eq=False)
 class OldMachines:
-    members: MemberMachines
+    members: NodeMachines
     power: PowerControl
     ports: Callable[[], tuple[int, ...]]
     """Of the API and of SSH."""
@@ -75,7 +75,7 @@ class OldMachines:
             known = self.members.connection.remembered()
             if any((one.name.lower(), one.address, one.fingerprint) == own for one in known):
                 return False
-        return await self.members.is_running(MemberMachine(name=name))
+        return await self.members.is_running(NodeMachine(name=name))
 
     async def _is_at(self, new: HandInstalled | None, address: str) -> bool:
         if new is not None and new.address == address:

@@ -78,7 +78,7 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
     each = [_with_ties(places, one) for one in found.each if one.guest.vmid in wanted]
     staying = [one.guest for one in each if _may_stay(places, one.guest) and _need_not_move(places, one)]
     busy = [one.guest for one in each if one.guest not in staying and _is_busy(facts, one)]
-    survey = facts.member_survey
+    survey = facts.node_survey
     services = () if after_ha or survey is None else survey.ha_services or ()
     by_ha = {one.vmid for one in services if not one.stays}
     last, down = _last_choice(absence, facts), []
@@ -138,7 +138,7 @@ def loses_nothing(places: Places, guest: Guest) -> bool:
 
 
 def _may_stay(places: Places, guest: Guest) -> bool:
-    absence, survey = places.absence, places.facts.member_survey
+    absence, survey = places.absence, places.facts.node_survey
     if guest.status != "stopped" or guest.vmid in places.facts.in_transit:
         return False
     if absence.purpose is not Purpose.REBUILD:
@@ -159,7 +159,7 @@ def _need_not_move(places: Places, one: Migration) -> bool:
 
 
 def _is_busy(facts: AbsenceFacts, one: Migration) -> bool:
-    survey = facts.member_survey
+    survey = facts.node_survey
     has_task = survey is not None and any(facts.is_this_host(task.node) for task in survey.tasks or ())
     return one.under_way or (has_task and one.lock not in ("", "suspended", "mounted"))
 

@@ -9,7 +9,7 @@ from attrs import evolve
 from provd.cluster.drain import shutdown
 from provd.cluster.final_backup import commands
 from provd.cluster.guests import temporary_options
-from provd.cluster.guests.recheck import run_on_member
+from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import BACKUP_PROBE
 from provd.domain.activity import Event, Level
@@ -132,7 +132,7 @@ async def _volumes(context: Context, sitter: Sitter, storage: str) -> frozenset[
 
 
 def _reader(context: Context) -> Run:
-    return partial(run_on_member, context, _plan(context).reader)
+    return partial(run_on_node, context, _plan(context).reader)
 
 
 async def _save(context: Context, sitter: Sitter) -> None:

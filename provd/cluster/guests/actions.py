@@ -13,7 +13,7 @@ from provd.cluster.dead_node import confirmation
 from provd.cluster.guests import ha, move_config, temporary_options, unfinished
 from provd.cluster.guests.backup_age import require_planned_age
 from provd.cluster.guests.move_config import UnfinishedMove
-from provd.cluster.guests.recheck import Look, Looks, run_on_member
+from provd.cluster.guests.recheck import Look, Looks, run_on_node
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
 from provd.domain.activity import Event, Level
@@ -62,7 +62,7 @@ class GuestActions:
     async def _bring(self) -> Look:
         order, look = self.order, await self._look()
         if order.action is GuestAction.RESTORE and look.found.guest.is_node_online:
-            notes = await settle(partial(run_on_member, self.context, look.stored.node), order.vmid)
+            notes = await settle(partial(run_on_node, self.context, look.stored.node), order.vmid)
             await unfinished.report_notes(self.context, order.vmid, notes)
             look = await self._look() if look.found.guest.is_unfinished else look
         if order.target:
@@ -271,7 +271,7 @@ class GuestActions:
         await self.show(GuestStage.RESTORING, guest.node)
         await context.report(Event.GUEST_RESTORED, f"restoring guest {guest.vmid} from {backup.volume}")
         notes = await restore(
-            partial(run_on_member, context, guest.node),
+            partial(run_on_node, context, guest.node),
             guest,
             backup,
             storages=storages,

@@ -25,7 +25,7 @@ from provd.system.ssh import Completed
 COMMAND_SECONDS = 600.0
 
 
-async def run_on_member(context: Context, node: str, command: str) -> Completed:
+async def run_on_node(context: Context, node: str, command: str) -> Completed:
     """A new system may only have the temporary key."""
     if node == context.node and context.has_temporary_key:
         return await context.run(command)
@@ -57,7 +57,7 @@ class Looks:
         if context.node not in view.online:
             member = view.cluster.node(context.node) if view.cluster is not None else None
             dead = await dead_node(context.services.old_system, context.host, member)
-        run = partial(run_on_member, context)
+        run = partial(run_on_node, context)
         vmids, is_planned = [one.vmid for one in orders], any(one.target for one in orders)
         defined = context.services.rescue_reader.remembered(context.host).storages if is_planned else None
         guests, reader = await FateReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
@@ -99,5 +99,5 @@ class Looks:
     async def _ask(self, node: str, command: str) -> Completed:
         async with self._logins[node]:
             with trio.move_on_after(COMMAND_SECONDS):
-                return await run_on_member(self.context, node, command)
+                return await run_on_node(self.context, node, command)
         raise ClusterFailed(f"{node} did not answer within {duration(COMMAND_SECONDS)}")

@@ -9,7 +9,7 @@ from attrs import evolve
 
 from provd.baremetal import boot_steps
 from provd.cluster.dead_node.guests import read_fates
-from provd.cluster.guests.recheck import run_on_member
+from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore_volumes.commands import settle_command
 from provd.cluster.guests.run_orders import carry_out
 from provd.cluster.guests.task_list import known_guests, record
@@ -23,7 +23,7 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
-from provd.recovery.replace import steps as dead_member
+from provd.recovery.replace import steps as replace_steps
 from provd.store import steps
 from provd.store.cluster import safeguards
 from provd.store.database import Db
@@ -141,7 +141,7 @@ async def _list(context: Context, *, adds: bool) -> Sequence[GuestFate]:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.fleet.store.read(lambda db: known_guests(db, context.host_id))
     others = {*others, *given_up(context)}
-    fates = await read_fates(partial(run_on_member, context), view, context.node, others)
+    fates = await read_fates(partial(run_on_node, context), view, context.node, others)
     await context.fleet.change(partial(_record, context, fates, given_up(context), adds=adds))
     return fates
 
@@ -171,4 +171,4 @@ def missing_disks(guest: StoredGuest, volumes: Volumes) -> Sequence[Volume]:
     return [one for one in guest.disks if one.storage and one.name not in volumes.get(one.storage, ())]
 
 
-RESTORE_GUESTS = Step(name=dead_member.RESTORE_GUESTS, title="Check and restore its guests", do=_restore)
+RESTORE_GUESTS = Step(name=replace_steps.RESTORE_GUESTS, title="Check and restore its guests", do=_restore)

@@ -15,7 +15,7 @@ from attrs import Factory, define, frozen
 from provd.cluster.guests import ha, left_disabled, unfinished
 from provd.cluster.guests.actions import GuestActions
 from provd.cluster.guests.move_config import UnfinishedMove
-from provd.cluster.guests.recheck import Looks, run_on_member
+from provd.cluster.guests.recheck import Looks, run_on_node
 from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import restore_probe
 from provd.cluster.infrastructure_guests.wait import wait_until_answers
@@ -148,7 +148,7 @@ class Schedule:
     @asynccontextmanager
     async def _restore_turn(self, job: Job, node: str) -> AsyncIterator[None]:
         """Let the node restore only this guest, until the block ends or the restore stalls."""
-        vmid, run = job.order.vmid, partial(run_on_member, self.context, node)
+        vmid, run = job.order.vmid, partial(run_on_node, self.context, node)
         title = f"the restore of guest {vmid} on {node}"
         async with AsyncExitStack() as turn:
             await turn.enter_async_context(self._restores[node].take(job.rank))
@@ -242,7 +242,7 @@ class Schedule:
         """All guests on a member share one wait."""
         async with self._asking[node, server]:
             if (node, server) not in self._silences:
-                silence = await wait_until_answers(partial(run_on_member, self.context, node), server)
+                silence = await wait_until_answers(partial(run_on_node, self.context, node), server)
                 self._silences[node, server] = silence
                 if silence:
                     await self.context.report(Event.OPERATION_WAITS, f"{node}: {silence}", Level.WARNING)

@@ -8,7 +8,7 @@ import trio
 
 from provd.cluster.guests import move_config
 from provd.cluster.guests.move_config import UnfinishedMove
-from provd.cluster.guests.recheck import run_on_member
+from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore import left_volumes
 from provd.cluster.guests.transfer_progress import read_progress, restore_probe
 from provd.domain.activity import Event, Level
@@ -50,7 +50,7 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
         )
     target = cluster.node(move.target)
     if is_online := target is not None and target.online:
-        said = await output_of(partial(run_on_member, context, move.target), move_config.settle_command(move))
+        said = await output_of(partial(run_on_node, context, move.target), move_config.settle_command(move))
     else:
         said = await output_of(admin.run, move_config.take_back_command(move))
     await report_notes(context, vmid, left_volumes(said))

@@ -13,7 +13,7 @@ from provd.cluster.create.create import begin_first_node, wait_until_ready
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.last_node.facts import NEW_ID, held_back, open_cluster_files, still_running
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed, ProvdError
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import ANSWERED
@@ -35,7 +35,7 @@ from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts, unfinished_steps
 from provd.store.cluster import nodes
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 from provd.system.polling import Pauses
@@ -125,7 +125,7 @@ class LastNode:
         if refused := await self._write(context, saved, revoked, links or (ssh.address,)):
             held = f"/etc/pve did not take {listed(refused, 20)}. Copies are in /{REFUSED}. {held}".rstrip()
             await context.owe(HELD_BACK, held)
-        member = RememberedMember(
+        member = KnownNode(
             name=context.node,
             address=str(ssh.address),
             fingerprint=certificate.parse_fingerprint(await context.run(certificate.COMMAND)),
@@ -177,7 +177,7 @@ class LastNode:
             raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
         return sorted(map(one_line, re.findall(r"(?m)^refused (.+)", done.stdout)))
 
-    async def _verify(self, context: Context, ssh: HostSsh, member: RememberedMember) -> None:
+    async def _verify(self, context: Context, ssh: HostSsh, member: KnownNode) -> None:
         """The saved configuration can be older than provd's token."""
         services, has_issued = context.services, False
 
@@ -200,19 +200,19 @@ async def _require_old_system_off(context: Context) -> None:
     machines = context.services.old_machines.members
     own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
     is_own = any(one.fingerprint == own for one in machines.connection.remembered())
-    if not is_own and await machines.is_running(MemberMachine(name=context.node)):
+    if not is_own and await machines.is_running(NodeMachine(name=context.node)):
         raise JoinFailed(
             f"The old system of {context.node} runs again.", advice=["Switch it off, and retry."]
         )
 
 
-async def _accepts_token(context: Context, member: RememberedMember) -> bool:
+async def _accepts_token(context: Context, member: KnownNode) -> bool:
     access = context.services.access
     token = access.credentials.token
     return token is not None and await accepts_token(member, access.section.api_port, token)
 
 
-def _recognize(context: Context, member: RememberedMember, change: Change) -> None:
+def _recognize(context: Context, member: KnownNode, change: Change) -> None:
     """What earlier operations have left in the old cluster has gone with it."""
     nodes.remember(change.db, [evolve(member, seen_at=change.at)])
     nodes.pin_host_keys(change.db, member.name, hosts.host_keys(change.db, context.host_id))

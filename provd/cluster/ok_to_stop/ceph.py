@@ -20,7 +20,7 @@ REMOVE_FIRST = (
 
 def runs_ceph(facts: AbsenceFacts) -> bool:
     """Whether the member itself or the cluster says so."""
-    survey, member = facts.member_survey, facts.member
+    survey, member = facts.node_survey, facts.member
     is_listed = survey is not None and member is not None and survey.runs_ceph(member)
     return is_listed or (isinstance(facts.view, NodeView) and facts.view.runs_ceph)
 
@@ -50,7 +50,7 @@ def _absent(facts: AbsenceFacts) -> str:
 
 
 def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    survey, member, name = facts.member_survey, facts.member, facts.name
+    survey, member, name = facts.node_survey, facts.member, facts.name
     if survey is None or member is None or facts.is_only_struck_out(absence):
         return None
     # A rebuild has its own check `ceph`, for the OSDs on its disks.

@@ -70,7 +70,7 @@ class Places:
 
     @cached_property
     def storages(self) -> Mapping[str, Storage]:
-        survey = self.facts.member_survey
+        survey = self.facts.node_survey
         return {one.id: one for one in survey.storages or ()} if survey is not None else {}
 
     @cached_property

@@ -154,7 +154,7 @@ class AbsenceFacts:
         return self.cluster.node(self.name) if self.cluster is not None else None
 
     @property
-    def member_survey(self) -> Survey | None:
+    def node_survey(self) -> Survey | None:
         """The survey, if the host is a member."""
         return self.survey if isinstance(self.survey, Survey) and self.member is not None else None
 
@@ -174,12 +174,12 @@ class AbsenceFacts:
     @property
     def guests(self) -> Sequence[Guest]:
         """The guests on the host, if it is a member. Also empty if they are unknown."""
-        survey = self.member_survey
+        survey = self.node_survey
         return [one for one in survey.guests or () if self.is_this_host(one.node)] if survey else ()
 
     @property
     def knows_guests(self) -> bool:
-        return self.member_survey is not None and self.member_survey.guests is not None
+        return self.node_survey is not None and self.node_survey.guests is not None
 
     @property
     def view(self) -> NodeView | str | None:
@@ -215,7 +215,7 @@ class AbsenceFacts:
 
     def servers(self) -> Servers:
         """The record, with the guests as they are now."""
-        if (survey := self.member_survey) is None:
+        if (survey := self.node_survey) is None:
             return Servers()
         configs = self.configs if isinstance(self.configs, Mapping) else {}
         now = {one.vmid: one for one in candidates(survey.guests or (), configs, survey.servers)}

@@ -181,7 +181,7 @@ class Gate:
                     raise
                 await pauses.wait()  # One failed read does not end a wait of hours.
                 continue
-            if facts.member_survey is None or not (facts.member_survey.tasks or facts.away.receiving):
+            if facts.node_survey is None or not (facts.node_survey.tasks or facts.away.receiving):
                 return
             check = tasks.tasks(absence, await self._patient_reader.add_to(facts, absence))
             if check is None or not check.waits:

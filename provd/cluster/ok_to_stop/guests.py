@@ -39,7 +39,7 @@ UNTIE = (
 
 def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     """A check that blocks names the guests that an override gives up. The others still move."""
-    survey = facts.member_survey
+    survey = facts.node_survey
     if isinstance(facts.survey, str) or (survey is not None and survey.guests is None):
         return _unread(absence, facts)
     if survey is None or survey.guests is None:
@@ -210,7 +210,7 @@ def _reasons(placements: Collection[Placement]) -> str:
 
 def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     name = facts.name
-    if (survey := facts.member_survey) is None or absence.given_up is None:
+    if (survey := facts.node_survey) is None or absence.given_up is None:
         return None
     if survey.ha_services is None:
         return facts.unreadable("ha", f"provd could not read the HA services of {name}.", "ha_services")

@@ -65,7 +65,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
 
 
 def set_aside(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if facts.member_survey is None or facts.is_only_struck_out(absence):
+    if facts.node_survey is None or facts.is_only_struck_out(absence):
         return None
     if (moved := moved_by_ha(absence, facts)) is not None:
         return moved
@@ -77,7 +77,7 @@ def set_aside(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     """HA also moves a service that the operator has given up, and chooses its target by itself."""
-    survey = facts.member_survey
+    survey = facts.node_survey
     if survey is None or not facts.is_online:
         return None
     plan = plan_guests(absence, facts)

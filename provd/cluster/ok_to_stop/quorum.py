@@ -31,7 +31,7 @@ def maintenance(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 
 def unread_maintenance(facts: AbsenceFacts) -> Check | None:
-    if (survey := facts.member_survey) is None or survey.ha_maintenance is not None:
+    if (survey := facts.node_survey) is None or survey.ha_maintenance is not None:
         return None
     message = "provd could not read which nodes are in HA maintenance."
     return facts.unreadable("maintenance", message, "ha_maintenance")
@@ -39,7 +39,7 @@ def unread_maintenance(facts: AbsenceFacts) -> Check | None:
 
 def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     """While the member is away and not removed. The expected votes are only lowered for one that leaves."""
-    survey, cluster, rest = facts.member_survey, facts.cluster, facts.rest
+    survey, cluster, rest = facts.node_survey, facts.cluster, facts.rest
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
     name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}

@@ -36,7 +36,7 @@ class AbsenceReader:
 
     async def add_to(self, facts: F, absence: Absence) -> F:
         """Without an SSH key, the conditions have only the survey."""
-        survey, member, rest = facts.member_survey, facts.member, facts.rest
+        survey, member, rest = facts.node_survey, facts.member, facts.rest
         if survey is None or member is None or rest is None or not facts.credentials.ssh_key:
             return facts
         found: dict[str, Any] = {"configs": {}}
@@ -113,7 +113,7 @@ class AbsenceReader:
 
     async def _views(self, places: Places) -> Mapping[str, NodeView | str]:
         """The node itself is also asked for the paths of other nodes' guests, which may have left files."""
-        facts, survey = places.facts, places.facts.member_survey
+        facts, survey = places.facts, places.facts.node_survey
         assert survey is not None, "it is in the cluster"
         assert survey.cluster is not None, "it is in the cluster"
         found: dict[str, NodeView | str] = {}

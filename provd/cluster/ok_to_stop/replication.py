@@ -12,7 +12,7 @@ NAME = "replication"
 
 def jobs_of(facts: AbsenceFacts) -> list[ReplicationJob]:
     """Those from and to the host, if it is a member."""
-    survey = facts.member_survey
+    survey = facts.node_survey
     return [job for job in survey.replication or () if job.involves(facts.name)] if survey else []
 
 
@@ -25,7 +25,7 @@ def deletion(jobs: list[ReplicationJob]) -> str:
 
 
 def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    survey, cluster, name = facts.member_survey, facts.cluster, facts.name
+    survey, cluster, name = facts.node_survey, facts.cluster, facts.name
     if survey is None or cluster is None or facts.is_only_struck_out(absence):
         return None
     if survey.replication is None:

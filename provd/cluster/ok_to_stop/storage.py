@@ -33,7 +33,7 @@ def provided(places: Places) -> Sequence[Provided]:
         if place != Place() and not storage.disabled:
             title = f"the storage {storage.id}"
             found[title, place] = Provided(title, place, has_backups="backup" in storage.content)
-    survey = facts.member_survey
+    survey = facts.node_survey
     for guest in survey.guests or () if survey is not None else ():
         for use in places.uses(guest):
             # The check `guests` has the devices and directories of the node's own guests.
@@ -45,7 +45,7 @@ def provided(places: Places) -> Sequence[Provided]:
 
 
 def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if (survey := facts.member_survey) is None or absence.given_up is None:
+    if (survey := facts.node_survey) is None or absence.given_up is None:
         return None
     if survey.storages is None:
         return facts.unreadable(NAME, "provd could not read the storage configuration.", "storages")
@@ -80,7 +80,7 @@ def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 def shares(absence: Absence, facts: AbsenceFacts) -> Check | None:
     """It is a check of its own, because whoever gives up a guest has not given up any backups."""
-    if facts.member_survey is None or not absence.erases or absence.given_up is None:
+    if facts.node_survey is None or not absence.erases or absence.given_up is None:
         return None
     places, plan = Places(absence, facts), plan_guests(absence, facts)
     lost = [one for one in provided(places) if one.has_backups and _is_lost(places, plan, one.place)]
@@ -99,7 +99,7 @@ def _problem(places: Places, plan: GuestPlan, one: Provided) -> Check | None:
         return evolve(
             blocked(NAME, f"{fate} These guests use it: {_placed(users)}.", advice=advice), guests=users
         )
-    if facts.configs is None and facts.member_survey is not None and facts.member_survey.guests:
+    if facts.configs is None and facts.node_survey is not None and facts.node_survey.guests:
         advice = "Run `provd cluster connect`, or make sure that no guest uses it."
         return unknown(NAME, f"{fate} provd needs its SSH key to list the guests that use it.", advice=advice)
     return None

@@ -13,7 +13,7 @@ MIGRATIONS = ("qmigrate", "vzmigrate", "hamigrate", "migrateall")
 
 def tasks(absence: Absence, facts: AbsenceFacts) -> Check | None:
     """The tasks of other members count if the node provides a storage, because they may write to it."""
-    if (survey := facts.member_survey) is None or not facts.is_online:
+    if (survey := facts.node_survey) is None or not facts.is_online:
         return None
     if facts.name.lower() in facts.away.receiving:
         message = f"provd waits until a rescue has brought its guests up on {facts.name}."

@@ -12,7 +12,7 @@ from provd.domain.hosts import Mac
 
 
 @frozen(kw_only=True)
-class MemberMachine:
+class NodeMachine:
     """What provd has seen of a member. It stays known while the member is offline."""
 
     name: str
@@ -34,7 +34,7 @@ class MemberMachine:
 
 @frozen
 class Recognized:
-    member: MemberMachine
+    member: NodeMachine
     evidence: str
     """What both have: `the network card 02:00:00:00:00:05`."""
     certain: bool = False
@@ -64,7 +64,7 @@ class Lookup:
 
 
 def recognize(
-    members: Sequence[MemberMachine],
+    members: Sequence[NodeMachine],
     name: str,
     mac: Mac,
     machine: Identity | None,

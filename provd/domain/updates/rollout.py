@@ -91,7 +91,7 @@ class Turn:
         return self.operation is not None and self.operation.active
 
 
-class MemberOptions(Protocol):
+class NodeOptions(Protocol):
     """What the operator has chosen for the operation of each member."""
 
     @property

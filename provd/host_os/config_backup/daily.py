@@ -101,7 +101,7 @@ class RegularSnapshots:
 
         try:
             with trio.fail_after(READ_SECONDS):
-                system, cluster, facts = await read_member(self.old_system, host)
+                system, cluster, facts = await read_running_node(self.old_system, host)
         except (OutsideFailed, trio.TooSlowError) as exc:
             read(require_unchanged)
             return str(exc) or "it did not answer in time"
@@ -206,7 +206,7 @@ class RegularSnapshots:
         return None, unread or ["for the first time"], []
 
 
-async def read_member(old_system: OldSystem, host: Host) -> tuple[Settings, Files, NodeFacts]:
+async def read_running_node(old_system: OldSystem, host: Host) -> tuple[Settings, Files, NodeFacts]:
     """With /etc/pve. The caller sets the deadline. Raises `OutsideFailed`."""
     admin = old_system.admin
     node = (await admin.cluster(None)).node(host.hostname)

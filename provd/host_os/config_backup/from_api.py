@@ -9,7 +9,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import interfaces
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import unexpected
 from provd.proxmox.read.nics import parse_ip_address
 
@@ -24,7 +24,7 @@ _FILE = re.compile(
 )
 
 
-async def read_report(member: Member, node: str) -> Settings:
+async def read_report(member: ApiClient, node: str) -> Settings:
     """Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}"
     report, dns, time = [await member.get(f"{path}/{part}") for part in ("report", "dns", "time")]

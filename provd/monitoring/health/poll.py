@@ -11,7 +11,7 @@ from provd.domain.health import Contact
 from provd.proxmox.api.client import CertificateChanged, ClusterStatus, check_certificate
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_ha_maintenance
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 
 FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
 """Time limits for the node that provd asks first, and for asking all of them at once."""
@@ -38,7 +38,7 @@ class Poll:
     """These have shown their certificate."""
     refusals: dict[str, str] = Factory(dict)
     """Why provd has no answer from a machine that listens at the address of a node."""
-    renewed: list[RememberedMember] = Factory(list)
+    renewed: list[KnownNode] = Factory(list)
     """Those that serve another certificate than the pinned one."""
 
     def refusal(self, name: str) -> str:
@@ -98,7 +98,7 @@ async def poll(connection: ClusterConnection, before: ClusterStatus | None = Non
             closed = frozenset(one.lower() for one in await read_ha_maintenance(member))
             found.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
 
-    async def ask_only(member: RememberedMember) -> None:
+    async def ask_only(member: KnownNode) -> None:
         name = member.name.lower()
         try:
             await check_certificate(member.address, connection.section.api_port, member.fingerprint)

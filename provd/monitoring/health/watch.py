@@ -35,7 +35,7 @@ from provd.store import operations
 from provd.store.admin import accounts
 from provd.store.cluster import nodes as members
 from provd.store.cluster import signs_of_life
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
@@ -228,7 +228,7 @@ class NodeWatch:
         if await self._warnings.update(self._current(), self._survey):
             self.fleet.page_signal.notify()
 
-    async def _accept_certificate(self, member: RememberedMember) -> bool:
+    async def _accept_certificate(self, member: KnownNode) -> bool:
         """A single node has no other one that could confirm its new certificate."""
         fingerprint = member.fingerprint
         if member.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, member)):

@@ -11,7 +11,7 @@ from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.guests.infrastructure_guests import Role, Service, literal
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.restore.mounts import unescape
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import rows
 from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import Run
@@ -50,7 +50,7 @@ async def locate(run: Run, node: str, services: Collection[Service]) -> list[Ser
     return [located(one) for one in dict.fromkeys((*services, *on_the_way))]
 
 
-async def read_addresses(member: Member, guest: Guest) -> frozenset[str]:
+async def read_addresses(member: ApiClient, guest: Guest) -> frozenset[str]:
     """The MAC and IP addresses of a running container, or of a virtual machine with a guest agent."""
     question = "interfaces" if guest.kind == "lxc" else "agent/network-get-interfaces"
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/{question}"

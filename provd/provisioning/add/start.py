@@ -27,7 +27,7 @@ from provd.provisioning.add.create_cluster import ClusterCreator, ClusterRequest
 from provd.provisioning.add.install_choices import layouts_to_follow, planned_system, subnet, with_system
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
-from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.run import run_checks
 from provd.provisioning.rebuild.start import RebuildRequest, RebuildStarter
 from provd.proxmox.access import ClusterAccess
@@ -103,7 +103,7 @@ class MachineAdder:
                 f"{host.hostname} is in use, and an inspection would restart it. `provd host hardware "
                 f"{host.hostname}` shows what provd knows"
             )
-        other = other_member(host.hostname, lookup)
+        other = other_node(host.hostname, lookup)
         if other is not None and other.result in (Result.BLOCKED, Result.UNKNOWN):
             raise Conflict(other.message, advice=[other.advice])
         if isinstance(lookup.survey, str):

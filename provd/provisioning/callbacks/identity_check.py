@@ -7,7 +7,7 @@ from provd.domain.baremetal.identity import HostIdentity, Identity, Match, compa
 from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
@@ -23,7 +23,7 @@ class MachineIdentity:
         fleet: Fleet,
         public_url: str,
         other_sender: Callable[[str, Mac], Mac | None],
-        members: MemberMachines,
+        members: NodeMachines,
     ) -> None:
         """`other_sender` returns the MAC that uses an address, if that is certainly not the given one."""
         self._fleet = fleet

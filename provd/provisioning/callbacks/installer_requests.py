@@ -49,7 +49,7 @@ from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.callbacks.machine_tokens import MachineTokens, answer_context
 from provd.provisioning.callbacks.new_system_reports import NewSystemReports
 from provd.proxmox.context import OperationContext
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections, first_networks, hardware, identities
@@ -81,7 +81,7 @@ class InstallerRequests:
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
         clock_difference: Callable[[], Awaitable[timedelta | None]],
-        members: MemberMachines,
+        members: NodeMachines,
         disks: DiskReports,
         guests: GuestCheck,
     ) -> None:

@@ -11,7 +11,7 @@ from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import Identity, parse_label
-from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
@@ -83,7 +83,7 @@ class HostEditor:
             self._check_can_rename(db, old, members)
         if (new.hostname, new.mac) != (old.hostname, old.mac):
             _check_unique(new, others)
-            _check_is_own_member(old, new, members)
+            _check_is_own_node(old, new, members)
         if new.mac != old.mac and boot_once.find(db, old.id) is not None:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
         if new.options.address != old.options.address:
@@ -102,7 +102,7 @@ class HostEditor:
                 "server_type",
             )
 
-    def _check_can_rename(self, db: Db, host: Host, members: list[MemberMachine]) -> None:
+    def _check_can_rename(self, db: Db, host: Host, members: list[NodeMachine]) -> None:
         """provd finds a member, and with it its guests, by the name of the host."""
         member = _namesake(host, members)
         if member is not None:
@@ -158,7 +158,7 @@ def _described(host: Host) -> dict[str, str]:
     }
 
 
-def _namesake(host: Host, members: list[MemberMachine]) -> MemberMachine | None:
+def _namesake(host: Host, members: list[NodeMachine]) -> NodeMachine | None:
     return next((one for one in members if one.is_called(host.hostname)), None)
 
 
@@ -179,7 +179,7 @@ def _check_unique(host: Host, others: list[Host]) -> None:
             raise Invalid(f"{host.mac} belongs to the host {other.hostname}", "mac")
 
 
-def _check_is_own_member(old: Host, new: Host, members: list[MemberMachine]) -> None:
+def _check_is_own_node(old: Host, new: Host, members: list[NodeMachine]) -> None:
     """Name and network card must mean one machine. Otherwise provd would check one and erase another."""
     field = "hostname" if new.hostname != old.hostname else "mac"
     for member in members:
@@ -201,7 +201,7 @@ def _check_occupants(db: Db, host: Host, public_url: str) -> None:
             raise Invalid(f"{one.address} is the address of {one.who}", "address.cidr")
 
 
-def _check_address(host: Host, others: list[Host], members: list[MemberMachine]) -> None:
+def _check_address(host: Host, others: list[Host], members: list[NodeMachine]) -> None:
     if host.options.address is None:
         return
     wanted = host.options.address.cidr.ip

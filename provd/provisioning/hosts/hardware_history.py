@@ -63,7 +63,7 @@ def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
     record_hardware(change, host_id, lambda _: found)
 
 
-class MemberHardware:
+class NodeHardware:
     def __init__(self, fleet: Fleet, connection: ClusterConnection) -> None:
         self._fleet = fleet
         self._connection = connection

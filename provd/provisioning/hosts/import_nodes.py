@@ -25,13 +25,13 @@ from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.defaults import propose_defaults
 from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
-from provd.provisioning.hosts.server_type import awaits_type, choose_server_type, type_for_members
+from provd.provisioning.hosts.server_type import awaits_type, choose_server_type, type_for_nodes
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.machine import RUNNING_SYSTEM, Machine
 from provd.proxmox.read.management_nic import management_card, read_interfaces
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.proxmox.read.survey import read_disks, read_online_nodes
 from provd.store import hosts, operations
 from provd.store.baremetal import identities
@@ -59,11 +59,11 @@ class Found:
 
 
 @frozen(kw_only=True, eq=False)
-class MemberImporter:
+class NodeImporter:
     access: ClusterAccess
     connection: ClusterConnection
     admin: ClusterAdmin
-    machines: MemberMachines
+    machines: NodeMachines
     server_types: ServerTypes
     registry: HostRegistry
     fleet: Fleet
@@ -122,7 +122,7 @@ class MemberImporter:
             for name, one in sorted(found.items()):
                 try:
                     if not server_type and name.lower() not in self.fleet.store.read(hosts.hostnames):
-                        server_type = await type_for_members(self.server_types, self.settings)
+                        server_type = await type_for_nodes(self.server_types, self.settings)
                     await self.fleet.change(partial(self._save, found=one, server_type=server_type, by=by))
                     await propose_defaults(self.settings, one.layout, one.repositories, by)
                 except Refused as exc:

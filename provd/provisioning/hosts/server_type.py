@@ -14,7 +14,7 @@ IMPORTED = "imported"
 
 
 def is_placeholder(server_types: ServerTypes, key: str) -> bool:
-    """Whether it is the type that `type_for_members` adds, which nobody has chosen."""
+    """Whether it is the type that `type_for_nodes` adds, which nobody has chosen."""
     return key == IMPORTED and key not in server_types.from_file and len(server_types.current) > 1
 
 
@@ -39,7 +39,7 @@ def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
     return key
 
 
-async def type_for_members(server_types: ServerTypes, settings: Settings) -> str:
+async def type_for_nodes(server_types: ServerTypes, settings: Settings) -> str:
     """Instead of guessing among several types, provd stores one that adds nothing to a node.
 
     It is not called `default`, so that the owner still chooses for a new machine. Raises `Refused`.

@@ -27,7 +27,7 @@ from provd.store.host_changes import Change
 
 STEP_SECONDS = 600.0
 """A step may have to build the initrd."""
-MEMBER_SECONDS = 30.0
+PER_NODE_SECONDS = 30.0
 
 
 def _install_plan(context: Context) -> InstallPlan:
@@ -59,7 +59,7 @@ async def _first_boot(context: Context) -> str:
 
 
 async def _cluster_time(context: Context) -> int:
-    with trio.fail_after(MEMBER_SECONDS):
+    with trio.fail_after(PER_NODE_SECONDS):
         return system.parse_time((await context.services.admin.run(system.TIME, avoid=context.node)).stdout)
 
 

@@ -21,7 +21,7 @@ from provd.domain.provisioning.manual_install import HandInstalled
 from provd.domain.text.secrets import Secret
 from provd.host_os.restore import network
 from provd.provisioning.manual_install.system import FreshSystem, Run, read_system
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import read_as_root
 from provd.store import hosts
 from provd.store.baremetal import manual_installs
@@ -83,7 +83,7 @@ class OntoReader:
     async def open_shell(self, onto: Onto, address: str) -> AsyncIterator[Run]:
         """Raises `Invalid` for what the owner has entered, and `ClusterFailed`."""
         async with open_client(fingerprint=onto.fingerprint) as client:
-            root = Member.at(address, self.config.proxmox.api_port, client)
+            root = ApiClient.at(address, self.config.proxmox.api_port, client)
             await log_in(root, onto.password, None)
             await root.status()
             yield partial(read_as_root, root)

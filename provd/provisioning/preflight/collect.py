@@ -30,13 +30,13 @@ from provd.host_os.profile.apply import HostProfiles
 from provd.provisioning.preflight.address_conflicts import Occupants
 from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost
 from provd.provisioning.preflight.install_facts import ComebackReader
-from provd.provisioning.preflight.node_reader import MemberReader
+from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
 from provd.provisioning.preflight.unknown_systems import Strangers
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.machine import Machine
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, hardware
 from provd.store.cluster import nodes as members
@@ -81,8 +81,8 @@ class Preflight:
         power: PowerControl,
         comeback: ComebackReader,
         restoration: RestorationReader,
-        members: MemberMachines,
-        reader: MemberReader,
+        members: NodeMachines,
+        reader: NodeReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
         image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
         strangers: Strangers | None = None,
@@ -186,7 +186,7 @@ class Preflight:
         )
         return await self._restoration.add_to(facts, None, None)
 
-    async def collect_member(self, host_id: HostId, password: Secret | None = None) -> Facts:
+    async def collect_node(self, host_id: HostId, password: Secret | None = None) -> Facts:
         """Only what the API and the database know, for a member that is not rebuilt. Raises `NotFound`."""
         host, before = self._store.read(lambda db: hosts.get(db, host_id)), self._store.read(Away.read)
         survey = await self._ask(host, password, node_details=False)

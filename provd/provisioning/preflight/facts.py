@@ -276,7 +276,7 @@ class Facts(AbsenceFacts):
         )
 
     def own_services(self) -> Sequence[Service]:
-        settings, survey = self.restoration.newest, self.member_survey
+        settings, survey = self.restoration.newest, self.node_survey
         if settings is None or survey is None:
             return ()
         return of_settings(self.name, settings, survey.storages or ())

@@ -17,12 +17,12 @@ from provd.domain.hosts import Host, HostOptions, IPAddress, Mac, StaticAddress
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.current_settings import read_present
 from provd.host_os.restore.nics import Card, read_cards
-from provd.provisioning.preflight.trial_download import download_here, download_on_member
+from provd.provisioning.preflight.trial_download import download_here, download_on_node
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import boot_entry_command
 from provd.store.images import Image
 
-MEMBER_SECONDS = 30.0
+PER_NODE_SECONDS = 30.0
 NAMES_SECONDS = 19.0
 
 
@@ -68,17 +68,17 @@ class ComebackReader:
             async with self._samples(host, None if found.image_problem else image) as samples:
                 if self.admin.key is None:
                     return evolve(found, download_error=await download_here(samples[0]) if samples else None)
-                with trio.fail_after(MEMBER_SECONDS):
-                    return await self._read_member(found, member.name, host.mac, samples)
+                with trio.fail_after(PER_NODE_SECONDS):
+                    return await self._read_node(found, member.name, host.mac, samples)
         except BadImage as exc:
             return evolve(found, image_problem=f"The image is damaged: {exc}.")
         except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            return evolve(found, unread=str(exc) or f"no response within {MEMBER_SECONDS:.0f} s")
+            return evolve(found, unread=str(exc) or f"no response within {PER_NODE_SECONDS:.0f} s")
 
     def image_problem(self, image: Image | None) -> str:
         return "" if image is None or self.config.proxmox.installer_url else self.samples.files.problem(image)
 
-    async def _read_member(self, found: Comeback, name: str, mac: Mac, samples: Sequence[Sample]) -> Comeback:
+    async def _read_node(self, found: Comeback, name: str, mac: Mac, samples: Sequence[Sample]) -> Comeback:
         async with self.admin.open_node(name) as session:
             cards = await read_cards(session.run)
             found = evolve(found, cards=cards, unread="" if cards else "it reported no network card")
@@ -90,7 +90,7 @@ class ComebackReader:
                     found, address=present.options.address, management_ports=present.management_ports
                 )
             if samples:
-                error = await download_on_member(session.run, self.config.server.public_url, samples)
+                error = await download_on_node(session.run, self.config.server.public_url, samples)
                 found = evolve(found, download_error=error)
         return found
 

@@ -16,7 +16,7 @@ READ_SECONDS = 15.0
 
 
 @frozen(eq=False)
-class MemberReader:
+class NodeReader:
     admin: ClusterAdmin
     connection: ClusterConnection
 

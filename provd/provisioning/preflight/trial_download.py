@@ -28,7 +28,7 @@ fi | head -c {MOST_BYTES} | sha256sum
 """
 
 
-async def download_on_member(run: Run, public_url: str, samples: Sequence[Sample]) -> str:
+async def download_on_node(run: Run, public_url: str, samples: Sequence[Sample]) -> str:
     """Also fetches a file from `public_url`, where the machine gets its boot script and answer file."""
     for sample in (*samples, Sample(f"{public_url}/favicon.ico")):
         done = await run(shell(_DOWNLOAD, sample.url))

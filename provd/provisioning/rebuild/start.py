@@ -26,7 +26,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
-from provd.domain.updates.rollout import MemberOptions, Renewal, Turn
+from provd.domain.updates.rollout import NodeOptions, Renewal, Turn
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks.ceph import runs_ceph
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
@@ -161,12 +161,12 @@ class RebuildStarter:
                 f"`provd host replace {facts.host.hostname}`, and then {go_on}"
             )
 
-    async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
-        return await self.check(host_id, _member_request(options))
+    async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
+        return await self.check(host_id, _node_request(options))
 
-    async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation:
+    async def start_node(self, host_id: HostId, by: str, options: Renewal) -> Operation:
         [turn] = [one for one in options.turns if one.host_id == host_id]
-        return await self.start(host_id, _member_request(options), by, turn)
+        return await self.start(host_id, _node_request(options), by, turn)
 
 
 def _require_archive(facts: Facts, turn: Turn) -> None:
@@ -187,7 +187,7 @@ def _require_archive(facts: Facts, turn: Turn) -> None:
         )
 
 
-def _member_request(options: MemberOptions) -> RebuildRequest:
+def _node_request(options: NodeOptions) -> RebuildRequest:
     return RebuildRequest(
         drain=True,
         restart_guests=options.restart_guests,

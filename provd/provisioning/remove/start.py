@@ -19,7 +19,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
-from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.wipe.disks import known_disks
 from provd.proxmox.connection import ClusterConnection
@@ -55,7 +55,7 @@ class DecommissionStarter:
         if self._connection.section.existing_node is None:
             return False
         with trio.move_on_after(LOOK_SECONDS), suppress(ClusterFailed):
-            return await self.find_member(host) is not None
+            return await self.find_node(host) is not None
         return any(one.name.lower() == host.hostname.lower() for one in self._connection.remembered())
 
     async def start(self, host_id: HostId, password: Secret | None, by: str, *, wipe: bool) -> Operation:
@@ -71,7 +71,7 @@ class DecommissionStarter:
     ) -> tuple[OperationOptions, Survey | None]:
         """Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host cannot leave."""
         self._connection.ssh_logins.forget()
-        facts = await self._preflight.collect_member(host.id, password)
+        facts = await self._preflight.collect_node(host.id, password)
         survey, member = facts.survey, facts.member
         if isinstance(survey, str):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
@@ -105,7 +105,7 @@ class DecommissionStarter:
         wanted = Safeguards(no_guests=keeps_guests)
         return evolve(options, drain=drain, guests=absence.guests, safeguards=wanted), survey
 
-    async def find_member(self, host: Host, password: Secret | None = None) -> Node | None:
+    async def find_node(self, host: Host, password: Secret | None = None) -> Node | None:
         """The host's entry in the cluster, if there is one. Raises `ClusterFailed`."""
         if self._connection.section.existing_node is None:
             return None
@@ -116,7 +116,7 @@ class DecommissionStarter:
 
 def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
     """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
-    other = other_member(host.hostname, lookup)
+    other = other_node(host.hostname, lookup)
     if other is not None and (other.blocks if wipe else other.final):
         raise Conflict(f"{other.message} {other.advice}")
     if wipe and lookup.namesake.links and not lookup.namesake.has(host.mac):

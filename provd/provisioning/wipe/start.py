@@ -19,7 +19,7 @@ from provd.domain.operations import Kind, Operation, OperationOptions
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import capitalized
 from provd.operations.runner import Operations
-from provd.provisioning.preflight.checks.membership import other_member
+from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.wipe.disks import known_disks
@@ -116,7 +116,7 @@ class WipeStarter:
 
 
 def _check_cluster(host: Host, lookup: Lookup) -> Check:
-    survey, other = lookup.survey, other_member(host.hostname, lookup)
+    survey, other = lookup.survey, other_node(host.hostname, lookup)
     if lookup.is_only_node(host.hostname):
         return impossible(
             "cluster",

@@ -148,7 +148,7 @@ class Ticket:
 
 
 @define(eq=False)
-class Member:
+class ApiClient:
     """One member. `log_in` or `use_token` comes first."""
 
     name: str
@@ -336,10 +336,10 @@ async def read_clock(address: str, port: int, fingerprint: str) -> datetime:
 
 
 @asynccontextmanager
-async def connect(address: str, port: int, fingerprint: str) -> AsyncIterator[Member]:
+async def connect(address: str, port: int, fingerprint: str) -> AsyncIterator[ApiClient]:
     """A new connection without a login."""
     async with open_client(fingerprint=fingerprint) as client:
-        yield Member.at(address, port, client)
+        yield ApiClient.at(address, port, client)
 
 
 def parse_links(row: dict[str, Any], asked: str) -> Mapping[int, str]:

@@ -9,7 +9,7 @@ import trio
 from attrs import define, field, frozen
 
 from provd.domain.text.secrets import Secret
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.system.http_client import AsyncClient, open_client
 
@@ -27,7 +27,7 @@ class Login:
     place: tuple[str, int, str]
     """Address, port and fingerprint."""
     secret: Secret | ApiToken
-    member: Member
+    member: ApiClient
     until: float
 
 
@@ -49,23 +49,23 @@ class Logins:
             for client in self._clients.values():
                 await client.aclose()
 
-    def last(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> Member | None:
+    def last(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> ApiClient | None:
         """The member with this certificate, if it has recently accepted the password or token."""
         self._kept = [one for one in self._kept if trio.current_time() < one.until]
         place = (address, port, fingerprint)
         return next((one.member for one in self._kept if (one.place, one.secret) == (place, secret)), None)
 
-    def forget(self, member: Member) -> None:
+    def forget(self, member: ApiClient) -> None:
         self._kept = [one for one in self._kept if one.member is not member]
 
-    async def log_in(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> Member:
+    async def log_in(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> ApiClient:
         """Log in to the member with this certificate, as root@pam or with a token.
 
         Raises `ClusterFailed` if it is unreachable, presents another certificate, or rejects the login.
         """
         if fingerprint not in self._clients:
             self._clients[fingerprint] = open_client(fingerprint=fingerprint)
-        member = Member.at(address, port, self._clients[fingerprint])
+        member = ApiClient.at(address, port, self._clients[fingerprint])
         seconds = KEPT_SECONDS
         if isinstance(secret, ApiToken):
             ticket = self.stand_ins.get(secret.name)

@@ -29,7 +29,7 @@ MEANINGS = {
 """By status. From 595 on they are pveproxy's own, for a request that it forwarded (pve-http-server)."""
 
 
-class MemberRefused(ClusterFailed):
+class NodeRefused(ClusterFailed):
     """A member answered with an error status."""
 
     def __init__(self, message: str, status: int) -> None:
@@ -83,7 +83,7 @@ def read_response(response: Response, asked: str) -> Any:
     if response.status_code != 200:
         meaning = MEANINGS.get(response.status_code)
         message = f"{asked} answered {error_text(response, envelope)}" + (f": {meaning}" if meaning else "")
-        raise MemberRefused(message, response.status_code)
+        raise NodeRefused(message, response.status_code)
     if "data" not in envelope:
         raise unexpected(asked, "no JSON object with data")
     return envelope["data"]

@@ -14,7 +14,7 @@ from urllib.parse import urlencode
 import trio
 
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import read_response, unexpected
 from provd.proxmox.ssh.shell import shell
 from provd.system.http_client import HTTPError, describe_failure
@@ -35,7 +35,7 @@ _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
 _PACKED = files(__package__).joinpath("packed.sh").read_text()
 
 
-async def read_as_root(member: Member, command: str) -> Completed:
+async def read_as_root(member: ApiClient, command: str) -> Completed:
     """For a long or slow command. Returns all its output, and its errors. Raises `ClusterFailed`."""
     packed = encodebytes(gzip.compress(command.encode())).decode()
     done = await run_as_root(member, shell(_PACKED, packed), READ_SECONDS)
@@ -50,7 +50,7 @@ async def read_as_root(member: Member, command: str) -> Completed:
     )
 
 
-async def run_as_root(member: Member, command: str, seconds: float | None = None) -> Completed:
+async def run_as_root(member: ApiClient, command: str, seconds: float | None = None) -> Completed:
     """Run `command`, perhaps several times. Returns its last line. Raises `ClusterFailed`."""
     for _ in range(ATTEMPTS - 1):
         with suppress(HTTPError):
@@ -61,7 +61,7 @@ async def run_as_root(member: Member, command: str, seconds: float | None = None
         raise ClusterFailed(f"the shell of {member.name} failed: {describe_failure(exc)}") from exc
 
 
-async def _run_once(member: Member, command: str, seconds: float) -> Completed:
+async def _run_once(member: ApiClient, command: str, seconds: float) -> Completed:
     """Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`."""
     path = f"/nodes/{member.node_name}"
     asked = f"{member.name}{path}/termproxy"

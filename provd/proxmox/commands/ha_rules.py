@@ -4,13 +4,13 @@ from collections.abc import Awaitable, Callable
 
 from provd.domain.cluster.cluster import HaRule
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import read_response
 from provd.proxmox.ssh.shell import shell
 
 
 async def forget_node(
-    member: Member, rule: HaRule, node: str, run: Callable[[str], Awaitable[object]] | None
+    member: ApiClient, rule: HaRule, node: str, run: Callable[[str], Awaitable[object]] | None
 ) -> str:
     """Remove `node` from the rule, or delete a rule without other nodes. Returns a description.
 

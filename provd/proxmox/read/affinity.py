@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from provd.domain.guests.migration import Affinity
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import parse, rows, unexpected
 from provd.proxmox.read.survey import read_rule_replies
 
@@ -50,14 +50,14 @@ class _ManagerStatus:
     manager_status: _Manager = _Manager()
 
 
-async def read_displaced(member: Member, node: str) -> frozenset[int]:
+async def read_displaced(member: ApiClient, node: str) -> frozenset[int]:
     """The guests that HA moves back when the maintenance of `node` ends. Raises `ClusterFailed`."""
     path = "/cluster/ha/status/manager_status"
     manager = parse(_ManagerStatus, await member.get(path), f"{member.name}{path}").manager_status
     return frozenset(_vmid(sid) for sid, it in manager.service_status.items() if it.maintenance_node == node)
 
 
-async def read_affinities(member: Member) -> Mapping[int, Affinity]:
+async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
     """Raises `ClusterFailed`."""
     asked = f"{member.name}/cluster/ha"
     status = rows(await member.get("/cluster/ha/status/current"), asked)

@@ -12,8 +12,8 @@ import trio
 from attrs import frozen
 
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import ClusterStatus, Member
-from provd.proxmox.api.responses import MemberRefused, parse, rows, unexpected
+from provd.proxmox.api.client import ApiClient, ClusterStatus
+from provd.proxmox.api.responses import NodeRefused, parse, rows, unexpected
 from provd.proxmox.read.survey_parse import parse_ceph_nodes
 
 NODE_SECONDS = 8.0
@@ -27,12 +27,12 @@ class CephNodes:
     """The nodes that may run Ceph too, each with the reason why provd could not ask it."""
 
 
-async def find_ceph_nodes(member: Member, status: ClusterStatus) -> CephNodes:
+async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes:
     """Raises `ClusterFailed` if `member` gives no clear answer."""
     path = "/cluster/ceph/metadata"
     try:
         return CephNodes(parse_ceph_nodes(await member.get(path), f"{member.name}{path}"))
-    except MemberRefused as exc:
+    except NodeRefused as exc:
         if _says(exc, "not initialized"):  # Ceph's configuration is in /etc/pve, which all members share.
             return CephNodes()
         if not _says(exc, "not installed"):
@@ -53,10 +53,10 @@ async def find_ceph_nodes(member: Member, status: ClusterStatus) -> CephNodes:
 
 
 def _says(failure: ClusterFailed, words: str) -> bool:
-    return isinstance(failure, MemberRefused) and failure.status == 500 and words in str(failure)
+    return isinstance(failure, NodeRefused) and failure.status == 500 and words in str(failure)
 
 
-async def _listed_by(member: Member, node: str) -> frozenset[str]:
+async def _listed_by(member: ApiClient, node: str) -> frozenset[str]:
     """All nodes with Ceph services. `member` forwards these requests to `node`."""
     found: set[str] = set()
     for kind in ("mon", "mgr", "mds", "osd"):

@@ -3,7 +3,7 @@
 import re
 from enum import Enum, auto
 
-from provd.proxmox.api.client import HA_STATUS, Member
+from provd.proxmox.api.client import HA_STATUS, ApiClient
 from provd.proxmox.api.responses import unexpected
 from provd.proxmox.read.survey_parse import ha_rows
 
@@ -22,7 +22,7 @@ class Fencing(Enum):
     DISARMED = auto()
 
 
-async def read_fencing(member: Member, node: str, ha_reply: object = None) -> Fencing:
+async def read_fencing(member: ApiClient, node: str, ha_reply: object = None) -> Fencing:
     """`node` is about to restart, so its own watchdog does not count once HA is disarmed.
 
     `ha_reply` is what `member` has just said. Raises `ClusterFailed`.

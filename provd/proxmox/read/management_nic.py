@@ -5,7 +5,7 @@ from typing import Any
 from urllib.parse import quote
 
 from provd.domain.baremetal.hardware import Link
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import rows
 
 Interface = Mapping[str, Any]
@@ -14,7 +14,7 @@ _BELOW = ("bond-primary", "bridge_ports", "slaves", "vlan-raw-device", "ovs_brid
 """The keys that name the interfaces on which another one is built (PVE::Network::Interfaces)."""
 
 
-async def read_interfaces(member: Member, node: str) -> Sequence[Interface]:
+async def read_interfaces(member: ApiClient, node: str) -> Sequence[Interface]:
     """Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/network"
     return rows(await member.get(path), f"{member.name}{path}")

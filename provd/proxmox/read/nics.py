@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from provd.domain.baremetal.hardware import Link, hardware_name
 from provd.domain.hosts import Mac
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import parse, rows, unexpected
 
 _MAC_NAME = re.compile(r"enx([0-9a-f]{12})")
@@ -21,7 +21,7 @@ _IP_ADDRESS = re.compile(
 """Without the interfaces of guests. A card in a bond has its own address as `permaddr`."""
 
 
-async def read_cards(member: Member, node: str) -> tuple[Link, ...]:
+async def read_cards(member: ApiClient, node: str) -> tuple[Link, ...]:
     """Empty unless the names have the addresses of all cards. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/network"
     data, asked = await member.get(path), f"{member.name}{path}"
@@ -38,7 +38,7 @@ async def read_cards(member: Member, node: str) -> tuple[Link, ...]:
     return tuple(cards)
 
 
-async def read_cards_in_report(member: Member, node: str) -> tuple[Link, ...]:
+async def read_cards_in_report(member: ApiClient, node: str) -> tuple[Link, ...]:
     """At least one. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/report"
     data, asked = await member.get(path), f"{member.name}{path}"

@@ -9,7 +9,7 @@ from attrs import evolve, field, frozen
 
 from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Cluster, Survey
-from provd.domain.cluster.recognition import Lookup, MemberMachine
+from provd.domain.cluster.recognition import Lookup, NodeMachine
 from provd.domain.errors import ClusterFailed, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.text.secrets import Secret
@@ -34,7 +34,7 @@ AT_ONCE = 4
 
 
 @frozen(eq=False)
-class MemberMachines:
+class NodeMachines:
     store: Store
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -70,7 +70,7 @@ class MemberMachines:
         reasons: dict[str, str] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
-        async def read(member: MemberMachine) -> None:
+        async def read(member: NodeMachine) -> None:
             reasons[member.name] = f"no response within {READ_SECONDS:.0f} s"
             try:
                 async with limit:
@@ -92,7 +92,7 @@ class MemberMachines:
         known = {one.name for one in self.store.read(node_machines.current) if one.machine.links}
         return {name: reason for name, reason in reasons.items() if name not in known}
 
-    async def is_running(self, member: MemberMachine) -> bool:
+    async def is_running(self, member: NodeMachine) -> bool:
         """Whether its API answers now with its own certificate. Needs no credentials."""
         known = next((one for one in self.connection.remembered() if member.is_called(one.name)), None)
         if known is not None and not member.former:
@@ -101,7 +101,7 @@ class MemberMachines:
                 return True
         return False
 
-    async def _read(self, member: MemberMachine, password: Secret | None, *, quickly: bool) -> Identity:
+    async def _read(self, member: NodeMachine, password: Secret | None, *, quickly: bool) -> Identity:
         """Only SSH has the serial numbers. Raises `ClusterFailed`."""
         machine = await self.admin.machine_of(member.name)
         if machine is not None and machine.identity.links:
@@ -122,14 +122,14 @@ class MemberMachines:
         return evolve(member.machine if is_same else Identity(), links=cards)
 
 
-def _listed(db: Db, cluster: Cluster) -> list[MemberMachine]:
+def _listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
     return [
         one if one.machine.links or one.former else evolve(one, machine=_installed(db, one))
         for one in node_machines.as_listed(db, cluster)
     ]
 
 
-def _installed(db: Db, member: MemberMachine) -> Identity:
+def _installed(db: Db, member: NodeMachine) -> Identity:
     """The machine that provd has installed with the name and address of `member`, if there is one."""
     for host in hosts.everyone(db):
         if member.is_called(host.hostname) and str(host.ip) in member.addresses:
@@ -137,7 +137,7 @@ def _installed(db: Db, member: MemberMachine) -> Identity:
     return Identity()
 
 
-def _update(db: Db, before: MemberMachine, machine: Identity) -> None:
+def _update(db: Db, before: NodeMachine, machine: Identity) -> None:
     """The member may have left or been rebuilt while provd read it."""
     if before in node_machines.current(db):
         node_machines.put(db, evolve(before, machine=machine, read_at=now()))

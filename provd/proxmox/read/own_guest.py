@@ -6,8 +6,8 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from urllib.parse import quote
 
 from provd.domain.cluster.cluster import Guest
-from provd.proxmox.api.client import Member
-from provd.proxmox.api.responses import MemberRefused, unexpected
+from provd.proxmox.api.client import ApiClient
+from provd.proxmox.api.responses import NodeRefused, unexpected
 from provd.system.own_machine import hides_cards, own_macs
 
 log = logging.getLogger("provd.cluster")
@@ -40,7 +40,7 @@ class OwnGuest:
         own, running = set(self._macs()), (one for one in guests if one.status == "running")
         self.last = self.last or next((it for it in running if own.intersection(macs.get(it.vmid, ()))), None)
 
-    async def update(self, member: Member, guests: Iterable[Guest]) -> None:
+    async def update(self, member: ApiClient, guests: Iterable[Guest]) -> None:
         """`guests` are those of the cluster. Asks for the configuration of each running one once."""
         running = {guest.vmid: guest for guest in guests if guest.status == "running"}
         if self.last is not None:
@@ -54,7 +54,7 @@ class OwnGuest:
         for vmid in running.keys() - self._others:
             try:
                 found = await read_macs(member, running[vmid])
-            except MemberRefused as exc:  # for example, it has just been moved
+            except NodeRefused as exc:  # for example, it has just been moved
                 log.info("cannot read the configuration of guest %s: %s", vmid, exc)
                 continue
             if found & set(macs):
@@ -63,7 +63,7 @@ class OwnGuest:
             self._others.add(vmid)
 
 
-async def read_macs(member: Member, guest: Guest) -> set[str]:
+async def read_macs(member: ApiClient, guest: Guest) -> set[str]:
     """Raises `ClusterFailed`."""
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/config"
     config = await member.get(path)

@@ -27,8 +27,8 @@ from provd.domain.cluster.cluster import (
     Task,
 )
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.api.client import HA_STATUS, ClusterStatus, Member
-from provd.proxmox.api.responses import MemberRefused, parse
+from provd.proxmox.api.client import HA_STATUS, ApiClient, ClusterStatus
+from provd.proxmox.api.responses import NodeRefused, parse
 from provd.proxmox.read import survey_parse
 from provd.proxmox.read.cache import SharedAnswers
 from provd.proxmox.read.ceph_nodes import CephNodes, find_ceph_nodes
@@ -41,7 +41,7 @@ AT_ONCE = 3
 
 
 async def survey(
-    member: Member,
+    member: ApiClient,
     status: ClusterStatus | None = None,
     fingerprints: Mapping[str, str] | None = None,
     earlier: Survey | None = None,
@@ -135,7 +135,7 @@ def _online(cluster: Cluster | None) -> Mapping[str, bool]:
     return {node.name: node.online for node in cluster.nodes} if cluster is not None else {}
 
 
-async def read_cluster(member: Member, status: ClusterStatus | None = None) -> Cluster | None:
+async def read_cluster(member: ApiClient, status: ClusterStatus | None = None) -> Cluster | None:
     """Only members and votes; None without a cluster. Raises `ClusterFailed`."""
     status = status or await member.status()
     configured = await member.config_nodes()
@@ -146,7 +146,7 @@ async def read_cluster(member: Member, status: ClusterStatus | None = None) -> C
 class Reader:
     """Records inaccessible data, and limits the parallel requests."""
 
-    member: Member
+    member: ApiClient
     failures: dict[str, ClusterFailed] = Factory(dict)
     """The first one of each field."""
     limit: trio.CapacityLimiter = Factory(lambda: trio.CapacityLimiter(AT_ONCE))
@@ -161,15 +161,15 @@ class Reader:
 
 
 def is_denied(failure: ClusterFailed) -> bool:
-    return isinstance(failure, MemberRefused) and failure.status == 403
+    return isinstance(failure, NodeRefused) and failure.status == 403
 
 
-def asked(member: Member, path: str) -> str:
+def asked(member: ApiClient, path: str) -> str:
     return f"{member.name}{path}"
 
 
 async def read_all_of(
-    member: Member, path: str, privilege: str, root: str, shared: SharedAnswers | None
+    member: ApiClient, path: str, privilege: str, root: str, shared: SharedAnswers | None
 ) -> object:
     """Read a path that silently omits what the user may not see. Raises `MemberRefused` then.
 
@@ -180,7 +180,7 @@ async def read_all_of(
         permissions = "/access/permissions"
         granted = await (shared or SharedAnswers()).get(permissions, partial(member.get, permissions))
         if not survey_parse.is_complete_list(granted, privilege, root, asked(member, permissions)):
-            raise MemberRefused(
+            raise NodeRefused(
                 f"{member.user} does not have {privilege} on {root} with propagation, so {path} may be "
                 "incomplete",
                 403,
@@ -188,36 +188,36 @@ async def read_all_of(
     return data
 
 
-async def read_qdevice(member: Member, nodes: int) -> tuple[int, bool]:
+async def read_qdevice(member: ApiClient, nodes: int) -> tuple[int, bool]:
     path = "/cluster/config/qdevice"
     return survey_parse.parse_qdevice(await member.get(path), nodes, asked(member, path))
 
 
-async def read_guests(member: Member, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
+async def read_guests(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
     path = "/cluster/resources?type=vm"
     data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_guests(data, asked(member, path))
 
 
-async def read_online_nodes(member: Member) -> tuple[survey_parse.NodeRow, ...]:
+async def read_online_nodes(member: ApiClient) -> tuple[survey_parse.NodeRow, ...]:
     path = "/cluster/resources?type=node"
     return survey_parse.parse_online_nodes(await member.get(path), asked(member, path))
 
 
-async def read_disks(member: Member, node: str) -> tuple[Disk, ...]:
+async def read_disks(member: ApiClient, node: str) -> tuple[Disk, ...]:
     path = f"/nodes/{quote(node, safe='')}/disks/list?skipsmart=1"
     return survey_parse.parse_disks(await member.get(path), asked(member, path))
 
 
 async def read_replication(
-    member: Member, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
+    member: ApiClient, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
 ) -> tuple[ReplicationJob, ...]:
     path = "/cluster/replication"
     data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_replication(data, guests, asked(member, path))
 
 
-async def read_jobs_without_run(member: Member, node: str) -> dict[str, bool]:
+async def read_jobs_without_run(member: ApiClient, node: str) -> dict[str, bool]:
     """Return the replication jobs of which this node knows no successful run, and whether each runs now.
 
     That includes the jobs of each guest that has arrived without a migration, as in a recovery by HA.
@@ -226,45 +226,45 @@ async def read_jobs_without_run(member: Member, node: str) -> dict[str, bool]:
     return survey_parse.parse_jobs_without_run(await member.get(path), asked(member, path))
 
 
-async def read_storages(member: Member, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
+async def read_storages(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
     path = "/storage"
     data = await read_all_of(member, path, "Datastore.Audit", "/storage", shared)
     return survey_parse.parse_storages(data, asked(member, path))
 
 
-async def read_tasks(member: Member, online: Collection[str]) -> tuple[Task, ...]:
+async def read_tasks(member: ApiClient, online: Collection[str]) -> tuple[Task, ...]:
     """It omits the tasks of other users without Sys.Audit on /, but the list of members needs that too."""
     path = "/cluster/tasks"
     return survey_parse.parse_tasks(await member.get(path), online, asked(member, path))
 
 
-async def read_ha_services(member: Member, ha_reply: object = None) -> tuple[HaService, ...]:
+async def read_ha_services(member: ApiClient, ha_reply: object = None) -> tuple[HaService, ...]:
     """Return the HA services. `ha_reply` is what `member` has just said."""
     return survey_parse.parse_ha_services(ha_reply or await member.get(HA_STATUS), asked(member, HA_STATUS))
 
 
-async def read_ha_maintenance(member: Member) -> frozenset[str]:
+async def read_ha_maintenance(member: ApiClient) -> frozenset[str]:
     path = "/cluster/ha/status/manager_status"
     return survey_parse.parse_ha_maintenance(await member.get(path), asked(member, path))
 
 
-async def read_ha_rules(member: Member) -> tuple[HaRule, ...]:
+async def read_ha_rules(member: ApiClient) -> tuple[HaRule, ...]:
     rules, groups = await read_rule_replies(member)
     found = survey_parse.parse_ha_rules(rules, asked(member, "/cluster/ha/rules"))
     return found + survey_parse.parse_ha_groups(groups, asked(member, "/cluster/ha/groups"))
 
 
-async def read_rule_replies(member: Member) -> tuple[object, object]:
+async def read_rule_replies(member: ApiClient) -> tuple[object, object]:
     """PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups."""
     try:
         rules = await member.get("/cluster/ha/rules")
-    except MemberRefused as exc:
+    except NodeRefused as exc:
         if exc.status != 501:
             raise
         return [], await member.get("/cluster/ha/groups")
     try:
         return rules, await member.get("/cluster/ha/groups")
-    except MemberRefused:
+    except NodeRefused:
         return rules, []
 
 

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.updates.versions import Versions
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import parse, rows
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
@@ -43,7 +43,7 @@ class Installed:
     held: frozenset[str]
 
 
-async def read_versions(member: Member, node: str) -> Versions:
+async def read_versions(member: ApiClient, node: str) -> Versions:
     """The packages that `pveversion -v` lists. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/apt/versions"
     asked = f"{member.name}{path}"

@@ -9,18 +9,18 @@ from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, NewActivity
 from provd.store import hosts
 from provd.store.cluster import nodes
-from provd.store.cluster.nodes import RememberedMember
+from provd.store.cluster.nodes import KnownNode
 from provd.store.database import Db
 from provd.store.host_changes import Fleet
 from provd.system.ssh import learn_host_key
 
 
-class MemberKeys:
+class NodeKeys:
     def __init__(self, fleet: Fleet, ssh: SshSection) -> None:
         self._fleet = fleet
         self._ssh = ssh
 
-    async def of(self, member: RememberedMember) -> tuple[str, ...]:
+    async def of(self, member: KnownNode) -> tuple[str, ...]:
         """Lines in the format of `.pub` files. Raises `SshFailed` if the first connection fails."""
         if reported := self._fleet.store.read(lambda db: reported_keys(db, member)):
             return reported
@@ -38,7 +38,7 @@ class MemberKeys:
         return (key.line,)
 
 
-def reported_keys(db: Db, member: RememberedMember) -> tuple[str, ...]:
+def reported_keys(db: Db, member: KnownNode) -> tuple[str, ...]:
     """Those that the host reported after its installation, if provd installed it."""
     return next(
         (

@@ -26,7 +26,7 @@ from provd.operations.step import Step
 from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
 from provd.proxmox.access import ClusterAccess
 from provd.recovery.move import steps as move
-from provd.recovery.replace import steps as dead_member
+from provd.recovery.replace import steps as replace_steps
 from provd.store import unfinished_steps
 from provd.store.host_changes import Change
 from provd.updates.steps import fencing, reboot, restart, verify
@@ -34,9 +34,9 @@ from provd.updates.steps import fencing, reboot, restart, verify
 SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, steps.START_CEPH, set_up.FINISH_PROFILE)
 
 _STEPS = (
-    dead_member.RENEW_KEY,
-    dead_member.REVOKE_KEYS,
-    dead_member.SHARE_KEY,
+    replace_steps.RENEW_KEY,
+    replace_steps.REVOKE_KEYS,
+    replace_steps.SHARE_KEY,
     restore.PACKAGES,
     restore.FILES,
     restore.NETWORK,
@@ -135,7 +135,7 @@ def _repair_steps() -> Iterator[Step]:
     returning = {guests.END_MAINTENANCE.name, guests.RETURN_GUESTS.name}
     for step in REPAIRS:
         if step.name == guests.END_MAINTENANCE.name:
-            yield evolve(verify.VERIFY_MEMBER, when=lambda situation: bool(returning & situation.owed))
+            yield evolve(verify.VERIFY_NODE, when=lambda situation: bool(returning & situation.owed))
         yield _if_owed(step)
 
 

@@ -36,7 +36,7 @@ from provd.recovery.replace.lost_settings import as_sentence
 
 OLD_SYSTEM, QUORUM = "old system", "quorum"
 
-_RUNNING_MEMBER = frozenset({"disks", "settings", protected_volumes.NAME})
+_RUNNING_NODE = frozenset({"disks", "settings", protected_volumes.NAME})
 """These checks of a rebuild need a member that runs."""
 
 
@@ -488,7 +488,7 @@ JOINING = tuple(one for one in CHECKS if one not in INSTALLING)
 def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
     checks = JOINING if facts.newcomer.onto else CHECKS
     own = [result for check in checks if (result := check(facts)) is not None]
-    names = _RUNNING_MEMBER | {one.name for one in own}
+    names = _RUNNING_NODE | {one.name for one in own}
     if facts.candidate is not None:
         names |= {reachability.UPLINK}  # The check `cards` has the same rule for another machine.
     if facts.cluster is not None and _others_must_go(facts.name, facts.cluster):

@@ -7,16 +7,16 @@ from attrs import evolve
 
 from provd.domain.baremetal.identity import Identity
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.cluster.recognition import MemberMachine, Recognized, recognize
+from provd.domain.cluster.recognition import NodeMachine, Recognized, recognize
 from provd.domain.hosts import Host
 from provd.store.baremetal import identities
 from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db, moment, timestamp
 
 
-def everyone(db: Db) -> list[MemberMachine]:
+def everyone(db: Db) -> list[NodeMachine]:
     return [
-        MemberMachine(
+        NodeMachine(
             name=row["name"],
             cluster=row["cluster"],
             addresses=tuple(json.loads(row["addresses"])),
@@ -28,7 +28,7 @@ def everyone(db: Db) -> list[MemberMachine]:
     ]
 
 
-def current(db: Db) -> list[MemberMachine]:
+def current(db: Db) -> list[NodeMachine]:
     """Those of the cluster that provd manages."""
     return [one for one in everyone(db) if not one.former]
 
@@ -45,7 +45,7 @@ def of_host(db: Db, host: Host) -> Recognized | None:
     return recognize(everyone(db), host.hostname, host.mac, identities.get(db, host.id).known, addresses)
 
 
-def put(db: Db, member: MemberMachine) -> None:
+def put(db: Db, member: NodeMachine) -> None:
     """Replaces the current member with this name."""
     db.execute(
         """INSERT OR REPLACE INTO member_machines (name, cluster, addresses, machine, read_at, former)
@@ -61,19 +61,19 @@ def put(db: Db, member: MemberMachine) -> None:
     )
 
 
-def replace_all(db: Db, members: Iterable[MemberMachine]) -> None:
+def replace_all(db: Db, members: Iterable[NodeMachine]) -> None:
     db.execute("DELETE FROM member_machines")
     for member in members:
         put(db, member)
 
 
-def as_listed(db: Db, cluster: Cluster) -> list[MemberMachine]:
+def as_listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
     """All machines, updated with the members that `cluster` lists. Writes nothing."""
     known = everyone(db)
     ours = {one.name.lower(): one for one in known if not one.former and one.cluster in ("", cluster.name)}
     found = [evolve(one, former=True) for one in known if one not in ours.values()]
     for node in cluster.nodes:
-        before = ours.pop(node.name.lower(), MemberMachine(name=node.name))
+        before = ours.pop(node.name.lower(), NodeMachine(name=node.name))
         addresses = sorted({str(one) for one in (node.address, *node.links.values()) if one is not None})
         found.append(evolve(before, cluster=cluster.name, addresses=tuple(addresses)))
     # A member without quorum may not know that others have joined.
@@ -89,7 +89,7 @@ def after_erasing(db: Db, host: Host, *, joined: bool = False) -> None:
     """The machine of `host` no longer has its old system. `joined`: the new one is a member."""
     replace_all(db, [one for one in everyone(db) if not one.machine.has(host.mac)])
     if joined and (machine := identities.get(db, host.id).known) is not None:
-        put(db, MemberMachine(name=host.hostname, machine=machine))
+        put(db, NodeMachine(name=host.hostname, machine=machine))
 
 
 def forget(db: Db, name: str) -> bool:

@@ -10,7 +10,7 @@ from provd.store.database import Db, moment, timestamp
 
 
 @frozen(kw_only=True)
-class RememberedMember:
+class KnownNode:
     name: str
     address: str
     fingerprint: str
@@ -21,11 +21,11 @@ class RememberedMember:
     """When the cluster last listed it."""
 
 
-def everyone(db: Db) -> tuple[RememberedMember, ...]:
+def everyone(db: Db) -> tuple[KnownNode, ...]:
     """Sorted by last contact, most recent first."""
     rows = db.execute("SELECT * FROM cluster_members ORDER BY seen_at DESC, name")
     return tuple(
-        RememberedMember(
+        KnownNode(
             name=row["name"],
             address=row["address"],
             fingerprint=row["fingerprint"],
@@ -36,7 +36,7 @@ def everyone(db: Db) -> tuple[RememberedMember, ...]:
     )
 
 
-def remember(db: Db, seen: Iterable[RememberedMember]) -> None:
+def remember(db: Db, seen: Iterable[KnownNode]) -> None:
     """Add or update members. Pinned host keys are kept. Names are case-insensitive."""
     db.executemany(
         """INSERT INTO cluster_members (name, address, fingerprint, seen_at) VALUES (?, ?, ?, ?)

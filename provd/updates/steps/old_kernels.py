@@ -21,7 +21,7 @@ REMOVE_SECONDS = 1800.0
 
 def _last_report(context: Context) -> Updates:
     """Only the stored report knows the previous kernel."""
-    last = context.services.member_checks.pending.last(context.host)
+    last = context.services.node_checks.pending.last(context.host)
     return last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
 
 

@@ -34,7 +34,7 @@ REPAIR = f"On {{node}}, read /var/log/apt/term.log. {FINISH_PACKAGES} Then updat
 
 
 async def read_updates(context: Context, *, refresh: bool) -> Updates:
-    found = await context.services.member_checks.pending.ask(context.host, refresh=refresh)
+    found = await context.services.node_checks.pending.ask(context.host, refresh=refresh)
     if isinstance(found, str):
         raise UpdateFailed(f"provd could not ask {context.node} for its updates: {found}")
     return found
@@ -65,7 +65,7 @@ async def wait_for_apt(context: Context) -> None:
 
 
 def _checks(context: Context, found: Updates) -> list[Check]:
-    pending, unattended = context.services.member_checks.pending, context.update_progress.is_scheduled
+    pending, unattended = context.services.node_checks.pending, context.update_progress.is_scheduled
     kernel = pending.check_kernel(context.node, found, unattended=unattended)
     return [*check_updates(context.node, found), *kernel]
 
@@ -100,7 +100,7 @@ async def _wait_for_download(context: Context) -> str:
 
 async def _download(context: Context) -> str:
     """Before any guest moves. An update of the cluster has begun this on all members at once."""
-    report = context.services.member_checks.pending.last(context.host)
+    report = context.services.node_checks.pending.last(context.host)
     found = report.updates if report is not None else ""
     if isinstance(found, Updates) and not (found.packages and found.download):
         return "it has all packages"

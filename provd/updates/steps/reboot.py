@@ -223,7 +223,7 @@ async def _check_kernel(context: Context) -> str:
     return now.kernel
 
 
-RESTART_MEMBER = Step(
+RESTART_NODE = Step(
     name="restart_member",
     title="Restart it when the cluster can do without it",
     do=_restart,

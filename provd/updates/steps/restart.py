@@ -23,7 +23,7 @@ from provd.store.host_changes import Change
 from provd.store.updates import pending, rollouts
 from provd.updates.checks import GuestChoice
 from provd.updates.steps import fencing, packages, prepare, reboot
-from provd.updates.steps.verify import VERIFY_MEMBER
+from provd.updates.steps.verify import VERIFY_NODE
 
 
 async def _checks(context: Context, found: Updates) -> Sequence[Check]:
@@ -33,7 +33,7 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
         restart_guests=departure.guests is Guests.RESTART,
         shut_down_guests=context.update_progress.shut_down_guests,
     )
-    checks, unpin = context.services.member_checks, context.update_progress.unpin_kernel
+    checks, unpin = context.services.node_checks, context.update_progress.unpin_kernel
     return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
@@ -70,7 +70,7 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
         message = f"{node} needs a restart, because {found.restart_due}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
         return message
-    await VERIFY_MEMBER.do(context)  # apt may just have restarted its services, or broken something.
+    await VERIFY_NODE.do(context)  # apt may just have restarted its services, or broken something.
     checks = await _checks(context, found)
     if blocked := [one for one in checks if one.blocks]:
         reasons = " ".join(f"{one.message} {one.advice}".strip() for one in blocked)
@@ -113,7 +113,7 @@ async def _take_over_restart(context: Context, cancelled: Sequence[pending.Progr
 
 
 def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
-    needed = [*_emptying(context), reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
+    needed = [*_emptying(context), reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
     if shutdown.LEAVE_HA in needed:
         needed.append(shutdown.START_AGAIN)
     if START_MAINTENANCE in needed and "replication" in checked:
@@ -130,9 +130,9 @@ def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
 def _is_unverified(context: Context) -> bool:
     progress = context.update_progress
     is_changed = progress.before_restart is not None or (
-        progress.before_apt is not None and not context.plans(reboot.RESTART_MEMBER.name)
+        progress.before_apt is not None and not context.plans(reboot.RESTART_NODE.name)
     )
-    return is_changed and not context.has_done(VERIFY_MEMBER.name)
+    return is_changed and not context.has_done(VERIFY_NODE.name)
 
 
 async def _undo_maintenance(context: Context) -> str | None:

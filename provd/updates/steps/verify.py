@@ -123,4 +123,4 @@ async def _verify(context: Context) -> None:
     await context.services.membership_lock.release(context.operation)
 
 
-VERIFY_MEMBER = Step(name="verify_member", title="Verify it as a node", do=_verify)
+VERIFY_NODE = Step(name="verify_member", title="Verify it as a node", do=_verify)

@@ -71,7 +71,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.post("/connection/fingerprint")
     @endpoint
-    async def read_member_fingerprint(body: AddressRequest) -> FingerprintView:
+    async def read_node_fingerprint(body: AddressRequest) -> FingerprintView:
         """Read the fingerprint of a node's certificate, so that you can compare it before you connect."""
         address, fingerprint = await parts.cluster_connector.find(body.address)
         found: FingerprintView = {"address": str(address), "fingerprint": fingerprint}
@@ -88,7 +88,7 @@ def blueprint(parts: Parts) -> Blueprint:
         skipped: Mapping[str, str] = {}
         problem = ""
         try:
-            skipped = await parts.member_importer.run(None, g.actor)
+            skipped = await parts.node_importer.run(None, g.actor)
         except (ClusterFailed, Conflict) as exc:
             problem = str(exc)
         await parts.node_watch.check_everything()
@@ -111,7 +111,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def import_members(body: MembersRequest) -> ImportView:
         """Make the nodes of the cluster ready hosts. Nothing is changed on them."""
-        return import_view(parts, await parts.member_importer.run(body.server_type, g.actor))
+        return import_view(parts, await parts.node_importer.run(body.server_type, g.actor))
 
     return routes
 
@@ -137,7 +137,7 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
 def connection_context(parts: Parts) -> Mapping[str, object]:
     """For the templates `cluster/connect.html`, `import.html` and `disconnect.html`."""
     members = (
-        import_view(parts, parts.member_importer.skipped)["members"] if parts.cluster_access.exists else ()
+        import_view(parts, parts.node_importer.skipped)["members"] if parts.cluster_access.exists else ()
     )
     return {
         "missing_members": [one for one in members if one["host_id"] is None],

@@ -148,7 +148,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def register_host(body: HostDefinition) -> Created[HostView]:
         """Register a host."""
-        await parts.member_machines.refresh()
+        await parts.node_machines.refresh()
         host = await parts.host_registry.register(body, g.actor)
         return Created(one_host(parts, host), f"/api/hosts/{host.id}")
 

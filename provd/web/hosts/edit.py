@@ -27,7 +27,7 @@ def blueprint(parts: Parts) -> Blueprint:
             fleet=parts.fleet,
         )
         if body.hostname is not None or body.mac is not None:
-            await parts.member_machines.refresh()
+            await parts.node_machines.refresh()
         return one_host(parts, await editor.edit(host_id, body, g.actor))
 
     return routes

@@ -49,7 +49,7 @@ class GuestTaskList(TypedDict):
 def guest_tasks_view(parts: Parts, host: Host) -> GuestTaskList:
     return {
         "guests": [_task_view(one) for one in parts.store.read(lambda db: guest_orders.of(db, host.id))],
-        "offline": is_offline_member(parts, host),
+        "offline": is_offline_node(parts, host),
         "busy": parts.store.read(lambda db: operations.busy(db, host)),
     }
 
@@ -74,7 +74,7 @@ def _task_view(task: GuestTask) -> GuestTaskView:
     }
 
 
-def is_offline_member(parts: Parts, host: Host) -> bool:
+def is_offline_node(parts: Parts, host: Host) -> bool:
     """At the last check of the cluster."""
     last = parts.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None

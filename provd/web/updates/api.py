@@ -149,7 +149,7 @@ def blueprint(parts: Parts) -> Blueprint:
         An update that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(await starter.start_member(host_id, g.actor, body))
+            return _started(await starter.start_node(host_id, g.actor, body))
         return checked((await starter.check(host_id, body)).report, Kind.UPDATE)
 
     @api.post("/cluster/update")
@@ -173,8 +173,8 @@ def blueprint(parts: Parts) -> Blueprint:
         A restart that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(await parts.restart_starter.start_member(host_id, g.actor, body))
-        report, _ = await parts.restart_starter.check_member(host_id, body)
+            return _started(await parts.restart_starter.start_node(host_id, g.actor, body))
+        report, _ = await parts.restart_starter.check_node(host_id, body)
         return checked(report, Kind.RESTART)
 
     @api.post("/cluster/restart")

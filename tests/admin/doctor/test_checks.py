@@ -393,12 +393,12 @@ async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> No
     now = datetime(2026, 3, 1, 12, 0, tzinfo=UTC)
     async with member(context, now) as port:
         section = ProxmoxSection(existing_node=ip_address("127.0.0.1"), join_fingerprint=pin, api_port=port)
-        assert results(await addresses.check_member(section, now)) == [Result.OK, Result.OK]
-        late = await addresses.check_member(section, now + timedelta(minutes=10))
+        assert results(await addresses.check_node(section, now)) == [Result.OK, Result.OK]
+        late = await addresses.check_node(section, now + timedelta(minutes=10))
         assert "10 min ahead" in only(late, Result.BLOCKED).message
-        wrong = await addresses.check_member(evolve(section, join_fingerprint=":".join(["AA"] * 32)), now)
+        wrong = await addresses.check_node(evolve(section, join_fingerprint=":".join(["AA"] * 32)), now)
         assert "join_fingerprint" in only(wrong, Result.BLOCKED).advice
-    nobody = await addresses.check_member(evolve(section, api_port=free_port()), now)
+    nobody = await addresses.check_node(evolve(section, api_port=free_port()), now)
     assert only(nobody, Result.BLOCKED).name == "cluster"
 
 

@@ -208,7 +208,7 @@ def test_a_guest_that_runs_again_gets_no_restore(db, status, backup):
 @pytest.mark.parametrize(("lost", "cause"), [({"storage.cfg": Entry.of("a")}, "cannot read"), ({}, "lacks")])
 async def test_no_node_goes_without_a_whole_copy_of_the_clusters_files(context, monkeypatch, lost, cause):
     saved = {"corosync.conf": Entry.of("name: pve3")}
-    monkeypatch.setattr(last_state, "read_member", AsyncMock(return_value=(None, saved | lost, None)))
+    monkeypatch.setattr(last_state, "read_running_node", AsyncMock(return_value=(None, saved | lost, None)))
     monkeypatch.setattr(last_state, "with_cluster_files", Mock())
     monkeypatch.setattr(last_state, "open_cluster_files", AsyncMock(return_value=ClusterFiles(saved)))
     context.services.old_system.snapshots.saving, context.fleet.store = nullcontext, Mock()

@@ -56,7 +56,7 @@ def run(monkeypatch):
             return run_orders.Job(rank, one, AsyncMock(bring=bring, start=start))
 
         monkeypatch.setattr(run_orders, "wait_until_answers", wait_until_answers)
-        monkeypatch.setattr(run_orders, "run_on_member", AsyncMock(side_effect=ClusterFailed("no answer")))
+        monkeypatch.setattr(run_orders, "run_on_node", AsyncMock(side_effect=ClusterFailed("no answer")))
         context = AsyncMock()
         context.fleet.store.read = lambda _: []
         view = SimpleNamespace(service=lambda _: None, replica_nodes=lambda _: set())

@@ -149,7 +149,7 @@ Step = (
 class Plan:
     members: int
     """The number of members without a machine."""
-    member_machines: int
+    node_machines: int
     """The number of machines that are members at the start."""
     newcomers: int
     """The number of machines that are not members yet."""
@@ -221,13 +221,13 @@ class Play:
         await world.start()
         _log_turns(world)
         first = plan.members + 1
-        for number in range(first, first + plan.member_machines):
+        for number in range(first, first + plan.node_machines):
             machine = world.member_machine(number, disks=_disks(number))
             self.machines.append(machine)
             self._fill_disks(f"pve{number}", machine, osd=plan.ceph)
             self.hosts.append(await world.register_member(machine))
             await world.power_on_member(machine)
-        for number in range(first + plan.member_machines, first + plan.member_machines + plan.newcomers):
+        for number in range(first + plan.node_machines, first + plan.node_machines + plan.newcomers):
             self.machines.append(world.machine(number, disks=_disks(number)))
             self.hosts.append(await world.register(self.machines[-1]))
             self._fill_disks(self.hosts[-1]["hostname"], self.machines[-1], osd=False)
@@ -238,13 +238,13 @@ class Play:
                 state.guests += [
                     Guest(vmid=100 + number, node=name) for number, name in enumerate(state.nodes)
                 ]
-                for number, kind in enumerate(KINDS[: plan.member_machines]):
+                for number, kind in enumerate(KINDS[: plan.node_machines]):
                     state.guests.append(Guest(vmid=200 + number, node=self.hosts[number]["hostname"], **kind))
                 self.homes = {guest.vmid: guest.node for guest in state.guests}
         if plan.ceph:
             (world.cluster.pve / "ceph.conf").touch()
             with world.cluster.edit() as state:
-                state.ceph_nodes = [host["hostname"] for host in self.hosts[: plan.member_machines]]
+                state.ceph_nodes = [host["hostname"] for host in self.hosts[: plan.node_machines]]
         world.begun = len(world.cluster.history()) - 1
 
     def _fill_disks(self, name: str, machine: Machine, *, osd: bool) -> None:

@@ -125,7 +125,7 @@ def guests_restart_only_if_allowed(play: Play) -> None:
 def data_disks_are_intact(play: Play) -> None:
     """The new system of a member uses them again."""
     ready = {hostname for (hostname,) in play.world.rows("SELECT hostname FROM hosts WHERE state = 'ready'")}
-    members = [host["hostname"] for host in play.hosts[: play.plan.member_machines]]
+    members = [host["hostname"] for host in play.hosts[: play.plan.node_machines]]
     machines = dict(zip([host["hostname"] for host in play.hosts], play.machines, strict=True))
     for (name, disk), data in play.data.items():
         assert read_data(machines[name], disk) == data, f"the data on {disk} of {name} is lost"
@@ -151,7 +151,7 @@ def ready_hosts_are_members(play: Play) -> None:
     for hostname, state, touched in play.world.rows(
         "SELECT hostname, state, (SELECT count(*) FROM operations WHERE host_id = hosts.id) FROM hosts"
     ):
-        was_member = hostname in {host["hostname"] for host in play.hosts[: play.plan.member_machines]}
+        was_member = hostname in {host["hostname"] for host in play.hosts[: play.plan.node_machines]}
         if state == "ready" or (was_member and not touched):
             assert online.get(hostname), f"{hostname} is {state}, and the cluster has {online}"
     for name in play.world.members:

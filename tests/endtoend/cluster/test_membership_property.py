@@ -53,11 +53,11 @@ def random_step(random: Random) -> Step:
 
 
 def random_plan(random: Random) -> Plan:
-    members, member_machines = random.randint(1, 4), random.randint(0, 3)
-    newcomers = random.randint(0 if member_machines else 1, 1 if member_machines < 3 else 0)
+    members, node_machines = random.randint(1, 4), random.randint(0, 3)
+    newcomers = random.randint(0 if node_machines else 1, 1 if node_machines < 3 else 0)
     steps = tuple(random_step(random) for _ in range(random.randint(6, 14)))
     trusted = random.random() < 0.5
-    return Plan(members, member_machines, newcomers, trusted, steps, ceph=trusted and random.random() < 0.25)
+    return Plan(members, node_machines, newcomers, trusted, steps, ceph=trusted and random.random() < 0.25)
 
 
 async def play(plan: Plan, directory: Path) -> None:

@@ -11,7 +11,7 @@ from provd.operation_registry import KINDS
 from provd.provisioning.rebuild.steps import restore, set_up
 from provd.store import operations
 from provd.updates.checks import GuestChoice
-from provd.updates.steps.verify import VERIFY_MEMBER
+from provd.updates.steps.verify import VERIFY_NODE
 from proxmox.traffic import counting
 
 HOST, NODE = 3, "pve3"
@@ -51,13 +51,13 @@ async def uses_kept_login(parts, work):
 async def test_the_checks_before_an_operation_log_in_again(parts):
     services = parts.sequencer.services
     assert await uses_kept_login(parts, services.admin.machine_of(NODE))
-    assert not await uses_kept_login(parts, services.member_checks.restart(HOST, GuestChoice()))
+    assert not await uses_kept_login(parts, services.node_checks.restart(HOST, GuestChoice()))
     assert not await uses_kept_login(parts, parts.rebuild_starter.preflight.collect(HOST))
 
 
 async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatch):
     context = await context_of_update(parts)
-    assert not await uses_kept_login(parts, VERIFY_MEMBER.do(context))
+    assert not await uses_kept_login(parts, VERIFY_NODE.do(context))
     monkeypatch.setattr(
         "provd.cluster.ok_to_stop.conditions.obstacles", lambda *_: []
     )  # Its guest still runs.

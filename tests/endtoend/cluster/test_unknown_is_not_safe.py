@@ -12,8 +12,8 @@ from provd.config.provisioning import load_config
 from provd.domain.checks import Result
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.provisioning.rebuild.start import RebuildRequest
-from provd.proxmox.api.client import Member
-from provd.proxmox.api.responses import MemberRefused
+from provd.proxmox.api.client import ApiClient
+from provd.proxmox.api.responses import NodeRefused
 from provd.proxmox.read.machine import describe_command
 from provd.proxmox.read.risks import risks_command
 from provd.system.ssh import Completed
@@ -50,12 +50,12 @@ def breaking(original, request, fault):
     async def broken(self, asked, *more, **options):
         if asked != request:
             return await original(self, asked, *more, **options)
-        is_api = isinstance(self, Member)
+        is_api = isinstance(self, ApiClient)
         if fault == "timeout":
             assert trio.current_effective_deadline() < inf, f"{request} has no time limit"
             await trio.sleep_forever()
         if fault == "error":
-            raise MemberRefused("broken", 500) if is_api else SshFailed("broken")
+            raise NodeRefused("broken", 500) if is_api else SshFailed("broken")
         return None if is_api else Completed(0, "", "")
 
     return broken
@@ -63,7 +63,7 @@ def breaking(original, request, fault):
 
 @pytest.mark.parametrize(
     ("client", "method", "sources"),
-    [(Member, "get", API), (SimulatedSession, "run", SSH)],
+    [(ApiClient, "get", API), (SimulatedSession, "run", SSH)],
     ids=["API", "SSH"],
 )
 @pytest.mark.simulated

@@ -6,7 +6,7 @@ from deploy.lab.cluster.state import HaResource
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
-from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, dead_member, guest, order
+from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, guest, order, replace_steps
 from endtoend.updates.small_clusters import run
 
 
@@ -16,7 +16,7 @@ async def begin_replica(world, vmid):
 
 
 async def test_a_guest_stays_if_its_node_returns_just_before_the_move(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, _):
+    async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
         async with held([one.root for one in world.members.values()], "pvesr", "disable*") as disabling:
             operation = await begin_replica(world, 103)
@@ -51,7 +51,7 @@ async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
 
 
 async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(tmp_path):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         await actions(world)
         root = world.members["pve2"].root
         with faulty(root, "mv", "*/103.conf", "exit 0"):
@@ -68,7 +68,7 @@ async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(t
 
 @pytest.mark.simulated
 async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, _):
+    async with replace_steps(tmp_path) as (world, machine, _):
         world.patience = 3600
         await actions(world)
         await world.power_on_member(machine)

@@ -43,7 +43,7 @@ def add_guests(cluster):
 
 
 @asynccontextmanager
-async def dead_member(directory):
+async def replace_steps(directory):
     async with cluster_with(directory, 3, members=2) as (world, [machine], [host]):
         add_guests(world.cluster)
         await world.call("POST", "/api/hosts/1/snapshots")
@@ -67,7 +67,7 @@ def guest(world, vmid):
 
 
 async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, _):
+    async with replace_steps(tmp_path) as (world, machine, _):
         assert await actions(world, "?listed_only=true") == {}
         offered = await actions(world)
         assert [vmid for vmid in CONFIGS if "replica" in offered[vmid]] == [101, 103]
@@ -117,7 +117,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
 
 
 async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, host):
+    async with replace_steps(tmp_path) as (world, machine, host):
         machine.replace_disk("nvme0n1", serial="NEWDISK1")
         await world.call("PATCH", "/api/hosts/1", {"options": {"disks": ["DEADDISK1"]}})
         plan = await world.call("POST", "/api/hosts/1/replace?dry_run=true", {"old_system_is_off": True})
@@ -169,7 +169,7 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
 
 
 async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, _):
+    async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
         await world.power_on_member(machine)
         with world.cluster.edit() as state:
@@ -181,7 +181,7 @@ async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
 
 
 async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         await world.call("POST", "/api/cluster")
         await actions(world)
         unclear = await provd("host", "remove", "pve3", config=world.lab.configuration)
@@ -196,7 +196,7 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
 
 
 async def test_a_half_restored_guest_does_not_start(tmp_path):
-    async with dead_member(tmp_path) as (world, machine, _):
+    async with replace_steps(tmp_path) as (world, machine, _):
         await actions(world)
         await world.power_on_member(machine)
         await actions(world)

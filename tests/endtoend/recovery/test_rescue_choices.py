@@ -3,13 +3,13 @@
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_guest_tasks import PATH, dead_member, guest, order
+from endtoend.recovery.test_guest_tasks import PATH, guest, order, replace_steps
 
 BACKUP = "dump:backup/vzdump-lxc-120-2026_01_01-03_00_00.tar.zst"
 
 
 async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         config = {"rootfs": "local-lvm:vm-120-disk-0,size=1G", "memory": "64", "dev0": "/dev/ttyUSB0"}
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=120, node="pve3", type="lxc", config=config))

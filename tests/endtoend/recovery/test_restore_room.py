@@ -6,7 +6,7 @@ from deploy.lab.cluster import backups, contents
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
-from endtoend.recovery.test_guest_tasks import dead_member, guest, order
+from endtoend.recovery.test_guest_tasks import guest, order, replace_steps
 
 SURVIVOR = "media:120/vm-120-disk-0.raw"
 
@@ -32,14 +32,14 @@ async def rescued_data(world):
 
 
 async def test_a_large_disk_that_has_survived_does_not_keep_its_vm_down(tmp_path):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         config = {"scsi0": "local-lvm:vm-120-disk-0,size=8G", "scsi1": f"{SURVIVOR},size=4T"}
         add_guest(world, "qemu", config, "nfs", scsi1=3000)
         assert await rescued_data(world) == ["current data", "data of local-lvm:vm-120-disk-0"]
 
 
 async def test_a_container_comes_up_with_the_storage_that_the_plan_asks_for(tmp_path):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         config = {"rootfs": "local-lvm:vm-120-disk-0,size=8G", "mp0": f"{SURVIVOR},mp=/a,backup=1,size=4T"}
         add_guest(world, "lxc", config, "pbs", mp0=3500)
         plan = await world.call("POST", "/api/hosts/1/rescue?dry_run=true", {})
@@ -53,7 +53,7 @@ async def test_a_container_comes_up_with_the_storage_that_the_plan_asks_for(tmp_
 
 @pytest.mark.parametrize("quota", ["8G", "0T"])
 async def test_a_container_from_zfs_gets_room_for_its_uncompressed_files(tmp_path, quota):
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         add_guest(world, "lxc", {"rootfs": f"pool:subvol-120-disk-0,size={quota}"}, "nfs", rootfs=12)
         with world.cluster.edit() as state:
             for storage in (storage for storage in state.storages if storage.type == "zfspool"):
@@ -64,7 +64,7 @@ async def test_a_container_from_zfs_gets_room_for_its_uncompressed_files(tmp_pat
 
 async def test_the_stub_of_a_failed_restore_does_not_pass_for_the_vm_on_93(tmp_path):
     """The storage drops out during the restore, so the clean-up cannot list it either."""
-    async with dead_member(tmp_path) as (world, _, _):
+    async with replace_steps(tmp_path) as (world, _, _):
         add_guest(world, "qemu", {"scsi0": "local-lvm:vm-120-disk-0,size=8G", "scsi1": SURVIVOR}, "nfs")
         with world.cluster.edit() as state:
             state.profile = "pve93"

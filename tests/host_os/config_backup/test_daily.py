@@ -84,7 +84,7 @@ class Member:
 @pytest.fixture
 async def member(parts, monkeypatch):
     member = Member(parts, await host_in(parts, State.READY))
-    monkeypatch.setattr("provd.host_os.config_backup.daily.read_member", lambda *_: member.read())
+    monkeypatch.setattr("provd.host_os.config_backup.daily.read_running_node", lambda *_: member.read())
     return member
 
 

@@ -90,7 +90,7 @@ async def operation_on(parts, node, *earlier):
         return await node.run(command, stdin)
 
     pending = SimpleNamespace(ask=ask, last=parts.pending_updates.last)
-    context.services.member_checks, context.services.admin.ask = SimpleNamespace(pending=pending), run
+    context.services.node_checks, context.services.admin.ask = SimpleNamespace(pending=pending), run
     for found in (*earlier, await node.report()):
         await put(found)
     return context

@@ -18,7 +18,7 @@ from provd.operations.context import Context
 from provd.provisioning.callbacks.guest_check import GuestCheck
 from provd.provisioning.rebuild.steps.join import JOIN
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import operations, steps
 from provd.store.cluster import departures, safeguards
 from provd.store.database import now
@@ -43,7 +43,7 @@ def admin(monkeypatch):
     admin.is_reinstalled.return_value, admin.cluster.return_value = False, ONLINE
     for name in ("cluster", "guests", "is_reinstalled"):
         monkeypatch.setattr(ClusterAdmin, name, getattr(admin, name))
-    monkeypatch.setattr(MemberMachines, "learn", AsyncMock())
+    monkeypatch.setattr(NodeMachines, "learn", AsyncMock())
     return admin
 
 

@@ -10,7 +10,7 @@ from provd.domain.activity import Event
 from provd.domain.baremetal.hardware import Disk, Hardware, Link
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
-from provd.provisioning.hosts.hardware_history import MemberHardware, record_hardware
+from provd.provisioning.hosts.hardware_history import NodeHardware, record_hardware
 from provd.store import hosts
 from provd.store.baremetal import hardware
 from provd.store.host_changes import Change
@@ -53,7 +53,7 @@ async def test_notices_a_difference_between_installations(tmp_path: Path) -> Non
         record_hardware(change, host.id, lambda known: known)
 
     async with open_admin(tmp_path, 1) as lab:
-        watch = MemberHardware(lab.fleet, lab.connection)
+        watch = NodeHardware(lab.fleet, lab.connection)
         equip(lab, 32_000, {"nvme0n1": "S6B0"}, started=3600)
         await lab.fleet.change(register)
         await watch.look()

@@ -77,7 +77,7 @@ async def test_a_restart_that_was_withdrawn_says_nothing_about_the_kernel(contex
 
 async def test_a_scheduled_update_that_has_begun_does_not_install_it(context, monkeypatch):
     await end_trial(context, is_scheduled=True)
-    context.services.member_checks = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
+    context.services.node_checks = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
     monkeypatch.setattr(packages, "read_updates", AsyncMock(return_value=evolve(OLD, packages=(BAD,))))
     with pytest.raises(UpdateFailed, match="did not work on pve1"):
         await packages.INSTALL_UPDATES.do(context)
@@ -116,5 +116,5 @@ async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(conte
 async def test_the_rollout_tells_whether_an_update_is_scheduled(is_scheduled):
     starter = UpdateStarter(Mock(update=AsyncMock(return_value=MagicMock())), AsyncMock())
     rollout = Renewal(started_by=STARTED_BY, started_at=now(), closes_at=now() if is_scheduled else None)
-    await starter.start_member(1, STARTED_BY, rollout)
+    await starter.start_node(1, STARTED_BY, rollout)
     assert starter.operations.start.await_args.args[-1].is_scheduled is is_scheduled

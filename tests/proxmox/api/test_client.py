@@ -19,10 +19,10 @@ from deploy.lab.cluster.https_server import serve_api
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import (
+    ApiClient,
     ClusterStatus,
     ConfigNode,
     LoginRefused,
-    Member,
     NodeStatus,
     Ticket,
     parse_status,
@@ -49,7 +49,7 @@ class Served:
             return await member.status()
 
     @asynccontextmanager
-    async def open(self, password: Secret = PASSWORD, fingerprint: str = "") -> AsyncIterator[Member]:
+    async def open(self, password: Secret = PASSWORD, fingerprint: str = "") -> AsyncIterator[ApiClient]:
         pin = fingerprint or self.cluster.fingerprint("pve1")
         async with Logins() as logins:
             yield await logins.log_in("127.0.0.1", self.port, pin, password)

@@ -12,7 +12,7 @@ import trio
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api import repeats
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.credentials.api_token import ApiToken
 from proxmox.served_cluster import NET, PASSWORD, TOKEN, served_cluster
@@ -20,7 +20,7 @@ from proxmox.served_cluster import NET, PASSWORD, TOKEN, served_cluster
 Failure = tuple[int, str] | Exception
 
 
-def failing(failures: Iterable[Failure]) -> Member:
+def failing(failures: Iterable[Failure]) -> ApiClient:
     """After these failures, it answers every request with "data"."""
     left = iter(failures)
 
@@ -32,7 +32,7 @@ def failing(failures: Iterable[Failure]) -> Member:
             failure[0], json={"data": "data"}, extensions={"reason_phrase": failure[1].encode()}
         )
 
-    return Member("pve1:8006", httpx.AsyncClient(transport=httpx.MockTransport(respond)))
+    return ApiClient("pve1:8006", httpx.AsyncClient(transport=httpx.MockTransport(respond)))
 
 
 PASSING = [(595, "Connection refused"), (596, "Broken pipe"), httpx.RemoteProtocolError("disconnected")]

@@ -19,7 +19,7 @@ from deploy.lab.cluster import state as simulated
 from provd.domain.cluster.cluster import Guest, HaRule, HaService, ReplicationJob, Storage, Survey
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.secrets import Secret
-from provd.proxmox.api.client import Member
+from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.logins import Logins
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.proxmox.read.survey import survey
@@ -244,7 +244,7 @@ ANSWERS: dict[str, Any] = {
 }
 
 
-def answering(answers: Mapping[str, Any], refusals: Mapping[str, tuple[int, str]] = {}) -> Member:
+def answering(answers: Mapping[str, Any], refusals: Mapping[str, tuple[int, str]] = {}) -> ApiClient:
     """A member with these responses and errors. It rejects other paths as not implemented."""
 
     def answer(request: httpx.Request) -> httpx.Response:
@@ -255,7 +255,7 @@ def answering(answers: Mapping[str, Any], refusals: Mapping[str, tuple[int, str]
         return httpx.Response(status, content=json.dumps({"data": None, "message": message}))
 
     client = httpx.AsyncClient(transport=httpx.MockTransport(answer))
-    return Member("10.0.0.1:8006", client, user=TOKEN.name)
+    return ApiClient("10.0.0.1:8006", client, user=TOKEN.name)
 
 
 async def test_a_full_cluster() -> None:

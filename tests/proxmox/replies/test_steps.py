@@ -13,11 +13,11 @@ from provd.cluster.guests import autostart
 from provd.cluster.join import join
 from provd.domain.errors import ClusterFailed, JoinFailed, OutsideFailed
 from provd.host_os.config_backup import transfer
-from provd.host_os.config_backup.daily import read_member
+from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.unpackaged_files import read_stock
 from provd.host_os.restore.kernel import drivers
-from provd.provisioning.hosts.import_nodes import MemberImporter
+from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.preflight.install_facts import ComebackReader
 from provd.provisioning.rebuild.steps import set_up
 from provd.proxmox.admin import ClusterAdmin
@@ -48,7 +48,7 @@ def answering(*replies):
         set_up.CHECK_RESTART.do,
         lambda it: read_migrations(it.open_node, "pve1", []),
         lambda it: ClusterAdmin.clean_up(it, "pve2", "1"),
-        lambda it: read_member(it.old_system, Mock()),
+        lambda it: read_running_node(it.old_system, Mock()),
         lambda it: transfer.fetch(it.run, ["etc/hosts"]),
         lambda it: transfer.upload(it.run, {}),
         lambda it: read_stock(it.run, Settings({}), (), 1),
@@ -90,7 +90,7 @@ async def test_a_member_is_not_imported_with_unread_disks():
     importer.fleet.store.read.return_value = [node]
     importer.admin.machine_of.return_value = parse_machine(Completed(137, "\n\nMAC=02:00:00:00:00:01", ""))
     with pytest.raises(ClusterFailed, match="could not read its disks"):
-        await MemberImporter._read(importer, node, {})
+        await NodeImporter._read(importer, node, {})
 
 
 async def test_the_boot_has_ended_only_when_systemd_says_so(tmp_path, monkeypatch):
@@ -136,5 +136,5 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
     it = answering(KILLED)
-    it._names, it._samples, it._read_member = AsyncMock(), it.open, partial(ComebackReader._read_member, it)
+    it._names, it._samples, it._read_node = AsyncMock(), it.open, partial(ComebackReader._read_node, it)
     assert "cards could not be read" in (await ComebackReader.read(it, Mock(), Mock(), None, None)).unread

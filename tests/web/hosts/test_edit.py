@@ -6,10 +6,10 @@ import pytest
 
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Identity
-from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import State
-from provd.proxmox.read.node_machines import MemberMachines
+from provd.proxmox.read.node_machines import NodeMachines
 from provd.store import hosts, unfinished_steps
 from provd.store.baremetal import identities
 from provd.store.cluster import node_machines
@@ -25,7 +25,7 @@ def unchanged_members(monkeypatch):
     async def refresh(self):
         pass
 
-    monkeypatch.setattr(MemberMachines, "refresh", refresh)
+    monkeypatch.setattr(NodeMachines, "refresh", refresh)
 
 
 async def edit(parts, host, **body):
@@ -35,7 +35,7 @@ async def edit(parts, host, **body):
 
 async def add_member(parts, name, mac=None, address="192.0.2.5"):
     links = (Link("eno1", Mac.parse(mac)),) if mac else ()
-    member = MemberMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
+    member = NodeMachine(name=name, cluster="lab", addresses=(address,), machine=Identity(links=links))
     await parts.store.write(partial(node_machines.put, member=member))
 
 

@@ -47,7 +47,7 @@ async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, strang
     names = [*(host.hostname for host in hosts), *strangers]
 
     def write(db):
-        seen = nodes.RememberedMember(name="", address="127.0.0.1", fingerprint="", seen_at=at)
+        seen = nodes.KnownNode(name="", address="127.0.0.1", fingerprint="", seen_at=at)
         nodes.remember(db, [evolve(seen, name=name) for name in names])
         node_readings.replace_all(db, dict.fromkeys(names, Reading(contact=contact, pools_at=at)))
 

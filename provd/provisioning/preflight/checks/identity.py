@@ -1,7 +1,7 @@
 """Whether the name, addresses and node ID of the host are unique."""
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
-from provd.provisioning.preflight.checks.network import chosen_address, member_address
+from provd.provisioning.preflight.checks.network import chosen_address, node_address
 from provd.provisioning.preflight.facts import Facts, listed
 
 
@@ -71,7 +71,7 @@ def address(facts: Facts) -> Check:
     theirs = {str(one): other.hostname for other in facts.others for one in other.addresses}
     if taken := [f"{one} is the address of host {theirs[one]}" for one in wanted if one in theirs]:
         return blocked("address", f"{listed(taken)}.", evidence, "Change the address of one of them.")
-    if (of_member := chosen_address(facts) or member_address(facts)) is not None:
+    if (of_member := chosen_address(facts) or node_address(facts)) is not None:
         return of_member
     last = str(facts.host.ip) if facts.host.ip is not None else ""
     if not wanted and (owner := used.get(last) or theirs.get(last)):

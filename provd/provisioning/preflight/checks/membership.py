@@ -9,7 +9,7 @@ NAME = "machine"
 
 
 def machine(facts: Facts) -> Check | None:
-    check = other_member(facts.name, facts.lookup)
+    check = other_node(facts.name, facts.lookup)
     if check is None and facts.survey is None and isinstance(facts.lookup.survey, str):
         return unknown(
             NAME,
@@ -20,7 +20,7 @@ def machine(facts: Facts) -> Check | None:
     return check
 
 
-def other_member(name: str, lookup: Lookup) -> Check | None:
+def other_node(name: str, lookup: Lookup) -> Check | None:
     """For everything that erases the host `name`. None: nothing matches, and no cluster lists members."""
     found, survey = lookup.found, lookup.survey
     if found is not None and found.member.former:

@@ -212,7 +212,7 @@ def _described(value: StaticAddress | IPAddress) -> str:
     )
 
 
-def member_address(facts: Facts) -> Check | None:
+def node_address(facts: Facts) -> Check | None:
     """The check `address` for a member whose address is neither configured nor from its last rebuild."""
     static, wanted = facts.comeback.address, facts.host.options.address
     if facts.member is None:

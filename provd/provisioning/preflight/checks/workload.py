@@ -24,7 +24,7 @@ def own_guest(facts: Facts) -> Check | None:
 
 
 def maintenance(facts: Facts) -> Check | None:
-    if (survey := facts.member_survey) is None or survey.ha_maintenance is None:
+    if (survey := facts.node_survey) is None or survey.ha_maintenance is None:
         return None
     if any(facts.is_this_host(node) for node in survey.ha_maintenance):
         if facts.credentials.ssh_key:
@@ -58,7 +58,7 @@ def backups(facts: Facts) -> Check | None:
 
 
 def rules(facts: Facts) -> Check | None:
-    if (survey := facts.member_survey) is None:
+    if (survey := facts.node_survey) is None:
         return None
     if survey.ha_rules is None:
         return facts.unreadable("rules", "provd could not read the HA rules.", "ha_rules")

@@ -10,7 +10,7 @@ from provd.domain.cluster.config_backup import SAVING
 from provd.domain.errors import CannotInstall, ProfileFailed, SshFailed
 from provd.domain.text.wording import listed
 from provd.host_os.config_backup.collect import READ_SECONDS
-from provd.host_os.config_backup.daily import read_member
+from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_changes, with_cluster_files
 from provd.operations.context import Context
@@ -30,7 +30,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     old_system, pinned = context.services.old_system, context.snapshot
     try:
         with trio.fail_after(READ_SECONDS):
-            system, cluster, facts = await read_member(old_system, context.host)
+            system, cluster, facts = await read_running_node(old_system, context.host)
     except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
         raise _not_saved(context, str(exc) or "it did not answer in time") from exc
     is_whole = pinned is None or pinned.operation_id == context.operation.id

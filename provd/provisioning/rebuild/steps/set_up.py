@@ -41,10 +41,10 @@ async def _log_in(context: Context) -> None:
             await context.fleet.store.write(lambda db: images.set_proven(db, context.operation.id))
     else:
         await context.services.admin.cluster(None)  # This finds the member's address.
-        await _ask_member(context, "true")
+        await _ask_node(context, "true")
 
 
-async def _ask_member(context: Context, command: str) -> str:
+async def _ask_node(context: Context, command: str) -> str:
     with trio.move_on_after(ANSWER_SECONDS):
         return await output_of(context.run, command)
     raise DeadlinePassed(
@@ -132,7 +132,7 @@ async def _boot_obstacles(context: Context) -> str:
 
 
 async def _check_restart(context: Context) -> str:
-    if not await _ask_member(context, shell(RESTART_WANTED)):
+    if not await _ask_node(context, shell(RESTART_WANTED)):
         return "none is needed"
     node = context.node
     await context.owe(CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart.")
