@@ -48,7 +48,7 @@ from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.monitor import ClusterMonitor
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.old_volumes.watch import OldVolumeWatch
 from provd.config.provisioning import Config
@@ -174,7 +174,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         admin = ClusterAdmin(connection, node_keys, config.ssh, access)
         own_token = OwnToken(access, connection, admin, fleet, logins)
         node_machines = NodeMachines(store, connection, admin)
-        gate = Gate(connection, AbsenceReader(admin), membership_lock)
+        gate = Gate(connection, StopFactsReader(admin), membership_lock)
         leave, join = (
             ClusterLeave(membership_lock, admin),
             ClusterJoin(membership_lock, admin, gate.may_be_off),
@@ -204,7 +204,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             refusal=lambda: fleet.authority.refusal,
             machine_of=admin.machine_of,
             last_guests=connection.last_guests,
-            absences=gate.reader,
+            stop_facts_reader=gate.reader,
             boot_mode=installer_access.boot_mode,
             image_processor=installer_access.processor,
             access=access,

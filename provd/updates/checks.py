@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from provd.baremetal.protection import runs_provd
 from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop import conditions
-from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.cluster.ok_to_stop.quorum import regain_quorum, unexpected_restart, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -53,8 +53,8 @@ class CheckedNode:
         """Nothing moves the guests of the only member, or of one that is in maintenance."""
         return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
 
-    def restart(self, *, is_updated: bool) -> Absence:
-        return Absence(
+    def restart(self, *, is_updated: bool) -> StopRequest:
+        return StopRequest(
             purpose=Purpose.RESTART,
             guests=Guests.chosen(move=self.drains, restart=self.choice.restart_guests),
             shuts_down=self.choice.shut_down_guests,
@@ -116,12 +116,12 @@ class NodeChecks:
         found = _checked(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
         if found.report.blockers:
             return found.report.blockers[0].message
-        absence = found.restart(is_updated=True)
-        facts = await self.preflight.absences.add_to(found.facts, absence)
+        stop_request = found.restart(is_updated=True)
+        facts = await self.preflight.stop_facts_reader.add_to(found.facts, stop_request)
         if not facts.knows_guests:
             return "The cluster did not list them."
         unread = [one for one in (facts.migrations, facts.configs, facts.view) if isinstance(one, str)]
-        return f"provd could not read them: {unread[0]}." if unread else plan_guests(absence, facts)
+        return f"provd could not read them: {unread[0]}." if unread else plan_guests(stop_request, facts)
 
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedNode:
         choice = GuestChoice(restart_guests=restart_guests)
@@ -131,10 +131,12 @@ class NodeChecks:
             return _with(found, [impossible("maintenance", f"{facts.name} is in maintenance already.")])
         if found.report.blockers:
             return found
-        absence = Absence(
+        stop_request = StopRequest(
             purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests)
         )
-        checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
+        checks = conditions.check(
+            stop_request, await self.preflight.stop_facts_reader.add_to(facts, stop_request)
+        )
         if facts.own_guest:
             checks.append(warning("provd", f"{facts.own_guest}. It migrates to another node first."))
         if runs_provd(facts.host):
@@ -166,7 +168,7 @@ class NodeChecks:
         self, found: CheckedNode, alternative: str = "", *, is_updated: bool = False
     ) -> CheckedNode:
         """`alternative` is added to the advice of each check that blocks."""
-        absence, boot = found.restart(is_updated=is_updated), list[Check]()
+        stop_request, boot = found.restart(is_updated=is_updated), list[Check]()
 
         async def look_at_boot() -> None:
             kernel = found.updates.next_kernel if found.unpins else ""
@@ -174,10 +176,10 @@ class NodeChecks:
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(look_at_boot)
-            facts = await self.preflight.absences.add_to(found.facts, absence)
-        plan = plan_guests(absence, facts)
+            facts = await self.preflight.stop_facts_reader.add_to(found.facts, stop_request)
+        plan = plan_guests(stop_request, facts)
         own = self.pending.connection.own_guest.last
-        checks = [*conditions.check(absence, facts), *boot, *check_provd(facts, plan, own)]
+        checks = [*conditions.check(stop_request, facts), *boot, *check_provd(facts, plan, own)]
         outlook = Outlook(
             restarts=True,
             moved_with_restart=tuple(plan.restarted),

@@ -294,7 +294,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         hangs,
         unknown,
         lambda name: None,
-        parts.rebuild_starter.preflight.absences,
+        parts.rebuild_starter.preflight.stop_facts_reader,
         parts.cluster_access,
         parts.protection,
         parts.power,

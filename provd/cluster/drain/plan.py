@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.drain.placement import Placement, Refusals, Way, plan
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.migration import Migration
@@ -49,27 +49,27 @@ class GuestPlan:
 
 
 def plan_guests(
-    absence: Absence,
-    facts: AbsenceFacts,
+    stop_request: StopRequest,
+    facts: StopFacts,
     refusals: Refusals = MappingProxyType({}),
     *,
     after_ha: bool = False,
 ) -> GuestPlan:
     """`after_ha`: HA has moved what it moves by itself."""
-    places = Places(absence, facts)
+    places = Places(stop_request, facts)
     chosen = [one for one in facts.guests if _is_chosen(places, one)]
-    here = [one for one in facts.guests if not absence.gives_up(one.vmid) and one not in chosen]
+    here = [one for one in facts.guests if not stop_request.gives_up(one.vmid) and one not in chosen]
     found = _plan(places, here, refusals, after_ha=after_ha)
-    if absence.sit_out is None:
+    if stop_request.sit_out is None:
         return found
     return evolve(found, shut_down=(), sitting_out=[*chosen, *found.shut_down])
 
 
 def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha: bool) -> GuestPlan:
-    absence, facts, found = places.absence, places.facts, places.facts.migrations
-    if not facts.moves_guests(absence) or isinstance(found, str) or not facts.targets:
+    stop_request, facts, found = places.stop_request, places.facts, places.facts.migrations
+    if not facts.moves_guests(stop_request) or isinstance(found, str) or not facts.targets:
         staying = [one for one in here if _may_stay(places, one)]
-        is_unread = isinstance(found, str) and facts.moves_guests(absence)
+        is_unread = isinstance(found, str) and facts.moves_guests(stop_request)
         down = [one for one in here if one not in staying and _may_shut_down(places, one) and not is_unread]
         return GuestPlan(
             staying=staying, shut_down=down, left=[one for one in here if one not in staying + down]
@@ -81,7 +81,7 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
     survey = facts.node_survey
     services = () if after_ha or survey is None else survey.ha_services or ()
     by_ha = {one.vmid for one in services if not one.stays}
-    last, down = _last_choice(absence, facts), []
+    last, down = _last_choice(stop_request, facts), []
     while True:
         moving = [one for one in each if one.guest not in (*staying, *busy, *down)]
         moves = plan(
@@ -99,16 +99,18 @@ def _plan(places: Places, here: Sequence[Guest], refusals: Refusals, *, after_ha
         down += held
 
 
-def _last_choice(absence: Absence, facts: AbsenceFacts) -> frozenset[str]:
+def _last_choice(stop_request: StopRequest, facts: StopFacts) -> frozenset[str]:
     """Proxmox VE supports no migration to older packages, and the guests also have to return."""
     outdated = frozenset(name for name in facts.targets if name.lower() in facts.away.outdated)
-    stays_outdated = facts.name.lower() in facts.away.outdated and not (absence.is_updated or absence.leaves)
+    stays_outdated = facts.name.lower() in facts.away.outdated and not (
+        stop_request.is_updated or stop_request.leaves
+    )
     return frozenset(facts.targets) - outdated if stays_outdated else outdated
 
 
 def _is_chosen(places: Places, guest: Guest) -> bool:
     """A guest that is not back from an earlier attempt may have no disks to migrate."""
-    if (sitters := places.absence.sitters) is not None:
+    if (sitters := places.stop_request.sitters) is not None:
         return guest.vmid in sitters
     return guest.vmid in places.facts.away.sitting_out and _can_sit_out(places, guest)
 
@@ -120,14 +122,14 @@ def _can_sit_out(places: Places, guest: Guest) -> bool:
 
 def _may_shut_down(places: Places, guest: Guest) -> bool:
     """A paused guest does not react to that."""
-    if places.absence.sitters is None:
+    if places.stop_request.sitters is None:
         return _can_sit_out(places, guest)
-    return places.absence.shuts_down and guest.status == "running"
+    return places.stop_request.shuts_down and guest.status == "running"
 
 
 def _is_held(places: Places, one: Placement, down: Sequence[Guest]) -> bool:
     """Whether it cannot move, may not, or would lose a storage that is served by a guest that is off."""
-    may_not = one.way is Way.RESTARTS and places.absence.guests is not Guests.RESTART
+    may_not = one.way is Way.RESTARTS and places.stop_request.guests is not Guests.RESTART
     return one.way is Way.STAYS or may_not or any(use.place.guest in down for use in places.uses(one.guest))
 
 
@@ -138,11 +140,11 @@ def loses_nothing(places: Places, guest: Guest) -> bool:
 
 
 def _may_stay(places: Places, guest: Guest) -> bool:
-    absence, survey = places.absence, places.facts.node_survey
+    stop_request, survey = places.stop_request, places.facts.node_survey
     if guest.status != "stopped" or guest.vmid in places.facts.in_transit:
         return False
-    if absence.purpose is not Purpose.REBUILD:
-        return not absence.leaves
+    if stop_request.purpose is not Purpose.REBUILD:
+        return not stop_request.leaves
     # HA recovers the stopped services of a node that is gone, and leaves their disks behind.
     services = survey.ha_services if survey is not None else None
     is_left_alone = services is not None and all(
@@ -153,12 +155,12 @@ def _may_stay(places: Places, guest: Guest) -> bool:
 
 def _need_not_move(places: Places, one: Migration) -> bool:
     """The others that may stay move if they can, so that they can start while the node is away."""
-    if places.absence.purpose is Purpose.REBUILD and not one.replicas:
+    if places.stop_request.purpose is Purpose.REBUILD and not one.replicas:
         return any(use.is_data and use.place.is_kept for use in places.uses(one.guest))
-    return places.absence.purpose is Purpose.RESTART
+    return places.stop_request.purpose is Purpose.RESTART
 
 
-def _is_busy(facts: AbsenceFacts, one: Migration) -> bool:
+def _is_busy(facts: StopFacts, one: Migration) -> bool:
     survey = facts.node_survey
     has_task = survey is not None and any(facts.is_this_host(task.node) for task in survey.tasks or ())
     return one.under_way or (has_task and one.lock not in ("", "suspended", "mounted"))

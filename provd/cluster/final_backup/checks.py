@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.final_backup.plan import BackupPlan
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replication import jobs_of
 from provd.domain.checks import Check, blocked, impossible, waiting, warning
 from provd.domain.cluster.cluster import Guest
@@ -19,13 +19,13 @@ _OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
 """The volume groups and datasets that a new system has. A directory needs none."""
 
 
-def final_backup(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if absence.sitters is None and _is_unread(absence, facts):
+def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    if stop_request.sitters is None and _is_unread(stop_request, facts):
         message = f"provd could not read all guests of {facts.name}, so it cannot back them up."
         advice = "Make sure that it runs, and that provd can log in to it: `provd cluster check`."
         return impossible(NAME, message, advice=advice)
-    if (plan := BackupPlan.of(absence, facts)) is None:
-        return _still_off(absence, facts) if absence.is_due and absence.sit_out else None
+    if (plan := BackupPlan.of(stop_request, facts)) is None:
+        return _still_off(stop_request, facts) if stop_request.is_due and stop_request.sit_out else None
     if found := [*_obstacles(plan), *(_backup_obstacles(plan) if plan.backed_up else ())]:
         messages, advice = (
             " ".join(dict.fromkeys(filter(None, texts))) for texts in zip(*found, strict=True)
@@ -55,17 +55,19 @@ def _erased_pools(plan: BackupPlan) -> list[str]:
     return sorted(pools.difference(_OF_THE_INSTALLER))
 
 
-def _is_unread(absence: Absence, facts: AbsenceFacts) -> bool:
+def _is_unread(stop_request: StopRequest, facts: StopFacts) -> bool:
     """No override may give up a guest for which the owner has ordered a backup."""
     if isinstance(facts.survey, str) or (facts.member is not None and not facts.knows_guests):
         return True
-    plan = plan_guests(absence, facts)
+    plan = plan_guests(stop_request, facts)
     return bool(plan.left) or any(one.way is Way.STAYS for one in plan.moves)
 
 
-def _still_off(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def _still_off(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """The list of the cluster is some seconds old."""
-    if running := [one.label for one in plan_guests(absence, facts).sitting_out if one.status != "stopped"]:
+    if running := [
+        one.label for one in plan_guests(stop_request, facts).sitting_out if one.status != "stopped"
+    ]:
         advice = "If they were started after their backup, cancel this operation and start it again."
         return waiting(NAME, f"These guests are not listed as stopped: {listed(running)}.", advice=advice)
     return None
@@ -73,7 +75,7 @@ def _still_off(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
     """Each comes with its next step."""
-    if plan.places.absence.keep_entry:
+    if plan.places.stop_request.keep_entry:
         yield "A node that keeps its entry could start them after their backup.", "Do not keep the entry."
     for guest in plan.guests.sitting_out:
         lock = plan.places.configs[guest.vmid].settings.get("lock", "")
@@ -119,9 +121,9 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
     return message, "In Proxmox VE, add a storage for backups on another machine, a data disk or a USB disk."
 
 
-def left_out(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """An override accepts the loss of these things. It gives up no guest."""
-    if (plan := BackupPlan.of(absence, facts)) is None:
+    if (plan := BackupPlan.of(stop_request, facts)) is None:
         return None
     data = [
         f"{use.key} of {guest.vmid} ({use.name})"

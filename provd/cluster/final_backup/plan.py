@@ -9,7 +9,7 @@ from attrs import frozen
 
 from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places, Use
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.guests.final_backup import SitOut, Sitter
 from provd.domain.guests.infrastructure_guests import Role
@@ -22,12 +22,12 @@ class BackupPlan:
     guests: GuestPlan
 
     @classmethod
-    def of(cls, absence: Absence, facts: AbsenceFacts) -> Self | None:
+    def of(cls, stop_request: StopRequest, facts: StopFacts) -> Self | None:
         """None: no guest sits out, or the operation has decided that already."""
-        if absence.sit_out is None or absence.sit_out.guests is not None:
+        if stop_request.sit_out is None or stop_request.sit_out.guests is not None:
             return None
-        guests = plan_guests(absence, facts)
-        return cls(Places(absence, facts), guests) if guests.sitting_out else None
+        guests = plan_guests(stop_request, facts)
+        return cls(Places(stop_request, facts), guests) if guests.sitting_out else None
 
     def lost(self, guest: Guest) -> list[Use]:
         return [one for one in self.places.uses(guest) if self.places.is_lost(one.place)]
@@ -67,7 +67,7 @@ class BackupPlan:
     @property
     def storage(self) -> str:
         """The owner's choice need not be among the `choices`."""
-        wanted = self.places.absence.sit_out
+        wanted = self.places.stop_request.sit_out
         return (wanted.storage if wanted else "") or next(iter(self.choices), "")
 
     def reader(self, name: str) -> str:

@@ -9,7 +9,7 @@ from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import look_again
 from provd.cluster.guests.restore_steps import owe_given_up
 from provd.cluster.leave.leave import ENABLE_SERVICES
-from provd.cluster.ok_to_stop.gate import absence_of
+from provd.cluster.ok_to_stop.gate import stop_request_of
 from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, InventoryFailed
@@ -103,7 +103,7 @@ async def _leave_for_good(context: Context) -> None:
     await context.services.leave.leave_for_good(context)
     if advice := await _what_counts_on_it(context):
         await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
-    if context.departure is not None and absence_of(context).erases:
+    if context.departure is not None and stop_request_of(context).erases:
         await require_no_arrivals(context.services.admin, context)
 
 

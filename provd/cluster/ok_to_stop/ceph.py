@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, CephAnswer, Purpose
+from provd.cluster.ok_to_stop.facts import CephAnswer, Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.errors import ProfileFailed
@@ -18,22 +18,22 @@ REMOVE_FIRST = (
 )
 
 
-def runs_ceph(facts: AbsenceFacts) -> bool:
+def runs_ceph(facts: StopFacts) -> bool:
     """Whether the member itself or the cluster says so."""
     survey, member = facts.node_survey, facts.member
     is_listed = survey is not None and member is not None and survey.runs_ceph(member)
     return is_listed or (isinstance(facts.view, NodeView) and facts.view.runs_ceph)
 
 
-async def ask_ceph(run: Run, absence: Absence, facts: AbsenceFacts) -> CephAnswer:
+async def ask_ceph(run: Run, stop_request: StopRequest, facts: StopFacts) -> CephAnswer:
     """While their services still run, Ceph would agree to stop each of two nodes, but not both."""
     others = facts.others_off | facts.others_away
     try:
         services = await scripts.services_on(run, others) if others else ()
         osds = await scripts.check_safe(
-            run, keeps_monitor=absence.is_move or not absence.leaves, others=services
+            run, keeps_monitor=stop_request.is_move or not stop_request.leaves, others=services
         )
-        if absence.is_due:
+        if stop_request.is_due:
             return CephAnswer(osds=osds)
         status = await read_status(run)
         return CephAnswer(osds=osds, problems=tuple(status.problems), other_errors=tuple(status.other_errors))
@@ -41,28 +41,28 @@ async def ask_ceph(run: Run, absence: Absence, facts: AbsenceFacts) -> CephAnswe
         return CephAnswer(objection=str(exc))
 
 
-def objection(facts: AbsenceFacts, answer: CephAnswer) -> str:
+def objection(facts: StopFacts, answer: CephAnswer) -> str:
     return f"Ceph has not confirmed that it can do without {_absent(facts)}: {answer.objection}."
 
 
-def _absent(facts: AbsenceFacts) -> str:
+def _absent(facts: StopFacts) -> str:
     return listed([facts.name, *sorted(facts.others_off | facts.others_away)])
 
 
-def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     survey, member, name = facts.node_survey, facts.member, facts.name
-    if survey is None or member is None or facts.is_only_struck_out(absence):
+    if survey is None or member is None or facts.is_only_struck_out(stop_request):
         return None
     # A rebuild has its own check `ceph`, for the OSDs on its disks.
-    title = "ceph redundancy" if absence.purpose is Purpose.REBUILD else "ceph"
+    title = "ceph redundancy" if stop_request.purpose is Purpose.REBUILD else "ceph"
     if not runs_ceph(facts):
         reason = "" if isinstance(facts.view, NodeView) else survey.why_ceph_is_unknown(member)
-        if not reason or absence.purpose is Purpose.REBUILD:
+        if not reason or stop_request.purpose is Purpose.REBUILD:
             return None
         return unknown(
             title, f"provd could not read whether {name} runs Ceph.", reason, "Check again in a minute."
         )
-    if absence.purpose is Purpose.REMOVAL:
+    if stop_request.purpose is Purpose.REMOVAL:
         return impossible(title, f"{name} runs Ceph.", advice=REMOVE_FIRST)
     answer = facts.ceph or CephAnswer(objection=f"provd could not ask {name}")
     absent = _absent(facts)
@@ -74,9 +74,9 @@ def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
         advice += (
             "Check `ceph status`. If it is healthy, it may be too small: see `provd manual cluster-types`."
         )
-        if absence.purpose is Purpose.REBUILD and not absence.is_due:
+        if stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
             advice += " A forced rebuild still waits until Ceph agrees."
-        return evolve(blocked(title, message, advice=advice), final=absence.is_due)
+        return evolve(blocked(title, message, advice=advice), final=stop_request.is_due)
     if answer.problems:
         message = f"Ceph can do without {absent}, but is not healthy: {listed(answer.problems)}."
         return warning(title, message, advice="Repair that first. The last step waits until Ceph is healthy.")

@@ -6,11 +6,11 @@ from attrs import evolve
 
 from provd.cluster.final_backup import checks as sit_out
 from provd.cluster.ok_to_stop import ceph, guests, protected_volumes, quorum, replication, storage, tasks
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, Result
 from provd.domain.operations import Safeguards
 
-Condition = Callable[[Absence, AbsenceFacts], Check | None]
+Condition = Callable[[StopRequest, StopFacts], Check | None]
 """It is pure. None: it does not apply, or has nothing to say."""
 
 CONDITIONS: tuple[Condition, ...] = (
@@ -36,12 +36,14 @@ VOTES = ("quorum", "qdevice")
 """The names of the checks that count votes."""
 
 
-def check(absence: Absence, facts: AbsenceFacts) -> list[Check]:
+def check(stop_request: StopRequest, facts: StopFacts) -> list[Check]:
     """Only a rebuild can be forced."""
-    found = [one for condition in CONDITIONS if (one := condition(absence, facts)) is not None]
-    if absence.purpose is Purpose.MAINTENANCE:
+    found = [one for condition in CONDITIONS if (one := condition(stop_request, facts)) is not None]
+    if stop_request.purpose is Purpose.MAINTENANCE:
         found = [_keep_on(one) if one.name in VOTES and (one.blocks or one.waits) else one for one in found]
-    return found if absence.purpose is Purpose.REBUILD else [evolve(one, final=one.blocks) for one in found]
+    return (
+        found if stop_request.purpose is Purpose.REBUILD else [evolve(one, final=one.blocks) for one in found]
+    )
 
 
 def obstacles(checks: Sequence[Check], safeguards: Safeguards) -> list[Check]:

@@ -6,7 +6,7 @@ from pathlib import PurePosixPath
 
 from attrs import evolve, frozen
 
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import (
@@ -61,8 +61,8 @@ class Use:
 
 @frozen(slots=False)
 class Places:
-    absence: Absence
-    facts: AbsenceFacts
+    stop_request: StopRequest
+    facts: StopFacts
 
     @cached_property
     def configs(self) -> Mapping[int, GuestConfig]:
@@ -92,7 +92,7 @@ class Places:
     def questions(self, guests: Collection[Guest]) -> list[str]:
         """The paths that a node is asked for, to place all that these guests use."""
         # Their file server may be off by now, and the last look compares their configurations instead.
-        off = self.absence.sitters or () if self.absence.is_due else ()
+        off = self.stop_request.sitters or () if self.stop_request.is_due else ()
         configs = [
             self.configs[one.vmid] for one in guests if one.vmid in self.configs and one.vmid not in off
         ]
@@ -104,7 +104,7 @@ class Places:
         """The names and exports that the node itself is asked for."""
         served = [one for one in self.storages.values() if one.server]
         names = {f"host:{one.server}" for one in served if not literal(one.server)}
-        if self.absence.sit_out is not None and self.absence.sitters is None:
+        if self.stop_request.sit_out is not None and self.stop_request.sitters is None:
             names |= {one.path_of(backups_in(one.id)) for one in self.backup_storages if one.is_directory}
         return sorted((names | {one.export for one in served}) - {""})
 
@@ -150,8 +150,8 @@ class Places:
 
     def is_lost(self, place: Place) -> bool:
         """Whether the cluster loses what is there for good."""
-        is_removed = self.absence.purpose is Purpose.REMOVAL
-        return place.on_node and (is_removed or (self.absence.erases and not place.is_kept))
+        is_removed = self.stop_request.purpose is Purpose.REMOVAL
+        return place.on_node and (is_removed or (self.stop_request.erases and not place.is_kept))
 
     def of_server(self, storage: Storage, seen_from: str) -> Place:
         """For a storage on a file server, or on top of such a storage."""
@@ -196,7 +196,7 @@ class Places:
             return Place(unknown_server=location.unknown_server)
         is_kept = survives(location, self._loss) is Survival.YES
         # The claim holds, unless the disk is erased or provd has failed to read the disks.
-        is_unread = self.absence.erases and self.facts.machine is not None and not self.facts.contents
+        is_unread = self.stop_request.erases and self.facts.machine is not None and not self.facts.contents
         if location.may_be_shared and (is_kept or (location.on_system_disk is None and not is_unread)):
             return Place()
         return Place(on_node=True, is_kept=is_kept)
@@ -218,8 +218,8 @@ class Places:
     @cached_property
     def _loss(self) -> Loss:
         """The disks that the node loses, with each one that is in doubt. A move loses the system disks."""
-        name, contents, chosen = self.facts.name, self.facts.contents, self.absence.erased_disks
-        if self.absence.is_move:
+        name, contents, chosen = self.facts.name, self.facts.contents, self.stop_request.erased_disks
+        if self.stop_request.is_move:
             knows_system = any(RUNNING_SYSTEM in held for held in contents.values())
             return Loss(node=name, is_whole_machine=not knows_system)
         present = self.facts.machine.disks if self.facts.machine is not None else ()
@@ -227,7 +227,7 @@ class Places:
         return Loss(
             node=name,
             data_disks=frozenset(contents.keys() - others),
-            is_whole_machine=self.absence.erases and not chosen,
+            is_whole_machine=self.stop_request.erases and not chosen,
         )
 
     def _view(self, node: str) -> NodeView | None:

@@ -36,7 +36,7 @@ class Purpose(Enum):
 
 
 @frozen(kw_only=True)
-class Absence:
+class StopRequest:
     """How a node goes away."""
 
     purpose: Purpose
@@ -107,7 +107,7 @@ class BackupRules:
 
 
 @frozen(kw_only=True)
-class AbsenceFacts:
+class StopFacts:
     """A text in place of a value says why provd could not read it. `reader.py` fills in the defaults."""
 
     name: str
@@ -225,14 +225,14 @@ class AbsenceFacts:
         """Those that the settings of the node name, if provd has read them."""
         return ()
 
-    def moves_guests(self, absence: Absence) -> bool:
+    def moves_guests(self, stop_request: StopRequest) -> bool:
         """Whether provd is going to put the host into HA maintenance, and to move its guests."""
-        is_wanted = absence.guests is not Guests.STAY and not absence.is_due
+        is_wanted = stop_request.guests is not Guests.STAY and not stop_request.is_due
         return is_wanted and self.is_online and self.credentials.ssh_key and not self.is_only_node
 
-    def is_only_struck_out(self, absence: Absence) -> bool:
+    def is_only_struck_out(self, stop_request: StopRequest) -> bool:
         """Whether an offline member is removed and keeps its disks. That changes nothing but the votes."""
-        return absence.purpose is Purpose.REMOVAL and not absence.erases and not self.is_online
+        return stop_request.purpose is Purpose.REMOVAL and not stop_request.erases and not self.is_online
 
     def is_this_host(self, name: str) -> bool:
         return name.lower() == self.name.lower()

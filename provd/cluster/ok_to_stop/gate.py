@@ -11,9 +11,9 @@ from provd.cluster.drain.placement import Placement, Refusals
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.ok_to_stop import ceph, conditions, protected_volumes, tasks, voters
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Credentials, Purpose
+from provd.cluster.ok_to_stop.facts import Credentials, Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.guests import guests
-from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away, without
 from provd.domain.activity import Event
 from provd.domain.checks import Check
@@ -57,13 +57,13 @@ PURPOSES = {
 }
 
 
-def absence_of(context: OperationContext) -> Absence:
+def stop_request_of(context: OperationContext) -> StopRequest:
     """As it was decided when the operation started."""
     departure, wanted, read = context.departure, context.safeguards, context.fleet.store.read
     assert departure is not None, "only a node goes away"
     purpose = PURPOSES[context.operation.kind]
     selection = read(lambda db: disk_selections.find(db, context.operation.id))
-    absence = Absence(
+    stop_request = StopRequest(
         purpose=purpose,
         guests=departure.guests,
         shuts_down=read(lambda db: pending.progress(db, context.operation.id)).shut_down_guests,
@@ -77,7 +77,9 @@ def absence_of(context: OperationContext) -> Absence:
         given_up=wanted.given_up,
         sit_out=wanted.sit_out,
     )
-    return evolve(absence, given_up=None) if absence.leaves and not wanted.no_guests else absence
+    return (
+        evolve(stop_request, given_up=None) if stop_request.leaves and not wanted.no_guests else stop_request
+    )
 
 
 def _restores_cluster(context: OperationContext) -> bool:
@@ -85,10 +87,10 @@ def _restores_cluster(context: OperationContext) -> bool:
     return context.operation.kind is Kind.MOVE or any(row.name == SAVE_CLUSTER for row in rows)
 
 
-def _as_it_is(absence: Absence, facts: AbsenceFacts) -> Absence:
+def _as_it_is(stop_request: StopRequest, facts: StopFacts) -> StopRequest:
     """A member that was offline when its removal began may run again. Nobody has given up its guests."""
-    is_back = absence.purpose is Purpose.REMOVAL and absence.given_up is None and facts.is_online
-    return evolve(absence, given_up=frozenset()) if is_back else absence
+    is_back = stop_request.purpose is Purpose.REMOVAL and stop_request.given_up is None and facts.is_online
+    return evolve(stop_request, given_up=frozenset()) if is_back else stop_request
 
 
 @frozen
@@ -100,7 +102,7 @@ class LastLook:
 @frozen(eq=False)
 class Gate:
     connection: ClusterConnection
-    reader: AbsenceReader
+    reader: StopFactsReader
     lock: MembershipLock
 
     async def wait(
@@ -116,7 +118,7 @@ class Gate:
         `also` returns another reason to wait. Raises `DeadlinePassed` after `seconds`, which begin again as
         long as a task runs.
         """
-        absence = evolve(absence_of(context), is_due=True)
+        stop_request = evolve(stop_request_of(context), is_due=True)
         last = LastLook()
         reason = "another operation changes the cluster"
         stayed: list[int] | None = None
@@ -126,7 +128,7 @@ class Gate:
             self.connection.ssh_logins.forget()
             try:
                 facts = await self._survey(context)
-                due = _as_it_is(absence, facts)
+                due = _as_it_is(stop_request, facts)
                 facts = await self._patient_reader.add_to(facts, due)
             except ClusterFailed as exc:
                 reason = str(exc)
@@ -172,7 +174,11 @@ class Gate:
 
     async def wait_for_tasks(self, context: OperationContext) -> None:
         """A backup locks its guests, so that neither HA nor provd can move them. Raises `ClusterFailed`."""
-        absence, pauses, reported = evolve(absence_of(context), guests=Guests.STAY), Pauses(POLL_SECONDS), ""
+        stop_request, pauses, reported = (
+            evolve(stop_request_of(context), guests=Guests.STAY),
+            Pauses(POLL_SECONDS),
+            "",
+        )
         while True:
             try:
                 facts = await self._survey(context)
@@ -183,7 +189,7 @@ class Gate:
                 continue
             if facts.node_survey is None or not (facts.node_survey.tasks or facts.away.receiving):
                 return
-            check = tasks.tasks(absence, await self._patient_reader.add_to(facts, absence))
+            check = tasks.tasks(stop_request, await self._patient_reader.add_to(facts, stop_request))
             if check is None or not check.waits:
                 return
             if check.message != reported:
@@ -194,10 +200,10 @@ class Gate:
     async def require_safe_drain(self, context: OperationContext) -> None:
         """Before HA moves the services of the node away. Raises `ClusterFailed`."""
         if await self._copies(context, avoid=context.node) or context.fleet.store.read(Away.read).old_volumes:
-            absence = absence_of(context)
-            facts = await self._patient_reader.add_to(await self._survey(context), absence)
+            stop_request = stop_request_of(context)
+            facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
             # By now, HA ignores the services that are to be shut down.
-            if check := protected_volumes.moved_by_ha(evolve(absence, shuts_down=False), facts):
+            if check := protected_volumes.moved_by_ha(evolve(stop_request, shuts_down=False), facts):
                 raise ClusterFailed(check.message, advice=[check.advice])
 
     async def require_safe_return(self, context: OperationContext) -> None:
@@ -237,12 +243,12 @@ class Gate:
 
     async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
         """Before provd changes Ceph. Returns the OSDs of the node. Raises `DeadlinePassed`."""
-        absence, pauses, reason = evolve(absence_of(context), is_due=True), Pauses(POLL_SECONDS), ""
+        stop_request, pauses, reason = evolve(stop_request_of(context), is_due=True), Pauses(POLL_SECONDS), ""
         with trio.move_on_after(CEPH_SECONDS):
             while True:
                 try:
                     facts = await self._survey(context)
-                    answer = await self._patient_reader.ceph(facts, absence)
+                    answer = await self._patient_reader.ceph(facts, stop_request)
                     if not answer.objection:
                         return answer.osds
                     problem = ceph.objection(facts, answer)
@@ -260,19 +266,22 @@ class Gate:
 
     async def next_moves(self, context: OperationContext, refusals: Refusals) -> Sequence[Placement]:
         """The guests that still have to go, once none of them is busy. Raises `ClusterFailed`."""
-        absence, pauses, reported = absence_of(context), Pauses(POLL_SECONDS), ""
+        stop_request, pauses, reported = stop_request_of(context), Pauses(POLL_SECONDS), ""
         deadline = trio.current_time() + MIGRATION_SECONDS
         while True:
             facts = await self._survey(context)
-            check = None if facts.knows_guests else guests(absence, facts)
+            check = None if facts.knows_guests else guests(stop_request, facts)
             if check is not None and not conditions.is_overridden(check, context.safeguards):
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
-            if all(absence.gives_up(one.vmid) for one in facts.guests):
+            if all(stop_request.gives_up(one.vmid) for one in facts.guests):
                 return ()
-            facts = await self._patient_reader.add_to(facts, absence)
-            plan, running = plan_guests(absence, facts, refusals, after_ha=True), tasks.tasks(absence, facts)
+            facts = await self._patient_reader.add_to(facts, stop_request)
+            plan, running = (
+                plan_guests(stop_request, facts, refusals, after_ha=True),
+                tasks.tasks(stop_request, facts),
+            )
             unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, str)]
-            if plan.left and (check := guests(absence, facts)) is not None:
+            if plan.left and (check := guests(stop_request, facts)) is not None:
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
             if unread:
                 raise ClusterFailed(f"provd could not read where the guests have their disks: {unread[0]}")
@@ -293,13 +302,13 @@ class Gate:
 
     async def guests_to_shut_down(self, context: OperationContext) -> Sequence[Guest]:
         """Before any guest has moved. Raises `ClusterFailed`."""
-        absence, departure = absence_of(context), context.departure
+        stop_request, departure = stop_request_of(context), context.departure
         if departure is not None and not departure.drain:
-            absence = evolve(absence, guests=Guests.STAY)
-        facts = await self._patient_reader.add_to(await self._survey(context), absence)
-        if (check := guests(absence, facts)) is not None and check.blocks:
+            stop_request = evolve(stop_request, guests=Guests.STAY)
+        facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
+        if (check := guests(stop_request, facts)) is not None and check.blocks:
             raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
-        return plan_guests(absence, facts).shut_down
+        return plan_guests(stop_request, facts).shut_down
 
     async def may_be_off(self, context: OperationContext) -> frozenset[str]:
         """The other nodes that are in maintenance. Raises `ClusterFailed`."""
@@ -317,17 +326,17 @@ class Gate:
         return quorum_without(cluster, context.node, changing, off, can_lower_expected=False).allows_change
 
     @property
-    def _patient_reader(self) -> AbsenceReader:
+    def _patient_reader(self) -> StopFactsReader:
         return evolve(self.reader, seconds=ASK_SECONDS)
 
-    async def _survey(self, context: OperationContext) -> AbsenceFacts:
+    async def _survey(self, context: OperationContext) -> StopFacts:
         """The facts from the API and the database. Raises `ClusterFailed`."""
         read, away = context.fleet.store.read, partial(Away.read, except_for=context.operation.id)
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
         avoid = self.reader.admin.witness_avoids(context.node) if may_be_alone else context.node
         survey = await self.connection.survey(context.password, avoid={avoid}, node_details=False)
-        facts = AbsenceFacts(
+        facts = StopFacts(
             name=context.node,
             survey=survey,
             credentials=Credentials(

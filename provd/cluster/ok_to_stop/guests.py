@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.cluster.drain.placement import Placement, Way
 from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.final_backup import SitOut
@@ -37,21 +37,21 @@ UNTIE = (
 )
 
 
-def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """A check that blocks names the guests that an override gives up. The others still move."""
     survey = facts.node_survey
     if isinstance(facts.survey, str) or (survey is not None and survey.guests is None):
-        return _unread(absence, facts)
+        return _unread(stop_request, facts)
     if survey is None or survey.guests is None:
         return None
     if not facts.guests:
         return ok(
             "guests", f"{facts.name} has no guests.", f"{counted(survey.guests, 'guest')} in the cluster"
         )
-    plan = plan_guests(absence, facts)
-    check = _not_moved(absence, facts, plan.left) if plan.left else _moved(absence, facts, plan)
-    if check is not None and check.blocks and not absence.leaves:
-        can_choose = absence.purpose is Purpose.RESTART and not absence.shuts_down and check.guests
+    plan = plan_guests(stop_request, facts)
+    check = _not_moved(stop_request, facts, plan.left) if plan.left else _moved(stop_request, facts, plan)
+    if check is not None and check.blocks and not stop_request.leaves:
+        can_choose = stop_request.purpose is Purpose.RESTART and not stop_request.shuts_down and check.guests
         if can_choose and any(one.way is Way.STAYS for one in plan.moves):
             return evolve(check, advice=f"{SHUT_DOWN} {check.advice}".rstrip())
         more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
@@ -59,24 +59,24 @@ def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     if (
         check
         and check.blocks
-        and absence.sit_out is None
-        and not absence.is_due
-        and immovable(absence, facts)
+        and stop_request.sit_out is None
+        and not stop_request.is_due
+        and immovable(stop_request, facts)
     ):
         return evolve(check, advice=f"{BACK_UP} {check.advice}".rstrip())
     return check
 
 
-def immovable(absence: Absence, facts: AbsenceFacts) -> Sequence[Guest]:
+def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
     """The guests that only get through a rebuild if they sit it out."""
-    if absence.purpose is not Purpose.REBUILD or (absence.guests is Guests.STAY and facts.targets):
+    if stop_request.purpose is not Purpose.REBUILD or (stop_request.guests is Guests.STAY and facts.targets):
         return ()
-    moving = Guests.chosen(move=absence.guests is not Guests.STAY, restart=True)
-    return plan_guests(evolve(absence, guests=moving, sit_out=SitOut()), facts).sitting_out
+    moving = Guests.chosen(move=stop_request.guests is not Guests.STAY, restart=True)
+    return plan_guests(evolve(stop_request, guests=moving, sit_out=SitOut()), facts).sitting_out
 
 
-def shut_down_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if not (down := plan_guests(absence, facts).shut_down):
+def shut_down_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    if not (down := plan_guests(stop_request, facts).shut_down):
         return None
     names = listed([one.label for one in down], 20)
     return ok(
@@ -84,13 +84,13 @@ def shut_down_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     )
 
 
-def stopped_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if not (staying := plan_guests(absence, facts).staying):
+def stopped_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    if not (staying := plan_guests(stop_request, facts).staying):
         return None
-    safe = ", and none of their disks is erased" if absence.erases else ""
+    safe = ", and none of their disks is erased" if stop_request.erases else ""
     message = f"These stopped guests stay{safe}: {listed([str(one.vmid) for one in staying], 20)}."
-    places = Places(absence, facts)
-    uses = [use for one in staying for use in places.uses(one)] if absence.erases else []
+    places = Places(stop_request, facts)
+    uses = [use for one in staying for use in places.uses(one)] if stop_request.erases else []
     images = [f"{use.name} of {use.guest.vmid}" for use in uses if use.storage and places.is_lost(use.place)]
     links = [f"{use.name} of {use.guest.vmid}" for use in uses if use.is_linked and use.place.is_kept]
     if images:
@@ -102,9 +102,9 @@ def stopped_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     return ok("stopped guests", message)
 
 
-def _unread(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     is_unread = isinstance(facts.survey, str)
-    if absence.given_up is None or (is_unread and facts.last_guests is None):
+    if stop_request.given_up is None or (is_unread and facts.last_guests is None):
         return None
     message = f"provd could not read the guests of {facts.name}."
     if is_unread:
@@ -120,23 +120,23 @@ def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
     return evolve(check, message=check.message + known, guests=tuple(last))
 
 
-def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> Check:
+def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest]) -> Check:
     name, names = facts.name, listed([one.described for one in left])
     evidence = listed([one.described for one in left], 20)
     if facts.is_only_node:
         message = f"{name} is the only node, so its guests cannot migrate: {names}."
         check = blocked("guests", message, evidence)
-    elif facts.moves_guests(absence) and not facts.targets:
+    elif facts.moves_guests(stop_request) and not facts.targets:
         check = blocked("guests", f"No other node can take the guests of {name}.", evidence, NO_TARGET)
-    elif facts.moves_guests(absence):
+    elif facts.moves_guests(stop_request):
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
         message = f"provd could not ask {name} whether its guests can migrate."
         check = unknown("guests", message, str(facts.migrations), advice)
-    elif absence.purpose is Purpose.REBUILD and not facts.is_online:
+    elif stop_request.purpose is Purpose.REBUILD and not facts.is_online:
         advice = f"Start it, so that they can migrate. If it is dead, replace it instead. {MAY_STAY_OFF}."
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
         check = blocked("guests", message, evidence, advice)
-    elif absence.purpose is Purpose.REBUILD and not absence.is_due:
+    elif stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
         count, running = counted(left, "guest"), sum(one.status == "running" for one in left)
         advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
         check = blocked(
@@ -147,7 +147,7 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         )
     elif not facts.is_online:
         advice = f"Start it, so that its guests can migrate. {MAY_STAY_OFF}."
-        if absence.purpose is Purpose.REMOVAL:
+        if stop_request.purpose is Purpose.REMOVAL:
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
     else:
@@ -157,28 +157,30 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
     return evolve(check, guests=tuple(left))
 
 
-def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | None:
+def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Check | None:
     places = [f"{one.guest.described} {one.way}{one.target and ' to '}{one.target}" for one in plan.moves]
     evidence = listed(places, 20)
     stuck = [one for one in plan.moves if one.way is Way.STAYS]
     restarting = [one for one in plan.moves if one.way is Way.RESTARTS]
-    unallowed = [] if absence.guests is Guests.RESTART else restarting
+    unallowed = [] if stop_request.guests is Guests.RESTART else restarting
     if stuck or unallowed:
         messages, advice = [], []
         if stuck:
             messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
             advice.append(
-                UNTIE if absence.leaves else "To let them migrate, remove the cause, and check again."
+                UNTIE if stop_request.leaves else "To let them migrate, remove the cause, and check again."
             )
         if unallowed:
             messages.append(f"These guests must restart to migrate to another node: {_reasons(unallowed)}.")
-            advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)
+            advice.append(
+                "Shut them down first." if stop_request.purpose is Purpose.REMOVAL else ALLOW_RESTART
+            )
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
         return evolve(check, guests=tuple(one.guest for one in (*stuck, *unallowed)))
     moving = [*(one.guest for one in plan.moves), *plan.busy]
     if not moving:
         return None
-    back = "" if absence.purpose is Purpose.REMOVAL else ", and back afterwards"
+    back = "" if stop_request.purpose is Purpose.REMOVAL else ", and back afterwards"
     message = f"provd first migrates {counted(moving, 'guest')} to other nodes{back}."
     if restarting:
         message += f" These restart each time: {_reasons(restarting)}."
@@ -196,29 +198,33 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
         return warning("guests", message, evidence, "To avoid that, migrate them yourself first.")
     if plan.busy:
         return warning("guests", message, evidence)
-    return evolve(_as_asked(absence)("guests", message, evidence), routine=True)
+    return evolve(_as_asked(stop_request)("guests", message, evidence), routine=True)
 
 
-def _as_asked(absence: Absence) -> Callable[[str, str, str], Check]:
+def _as_asked(stop_request: StopRequest) -> Callable[[str, str, str], Check]:
     """Whoever asks for a restart expects that its guests move."""
-    return ok if absence.purpose is Purpose.RESTART else warning
+    return ok if stop_request.purpose is Purpose.RESTART else warning
 
 
 def _reasons(placements: Collection[Placement]) -> str:
     return "; ".join(f"{one.guest.described}, because {one.reason}" for one in placements)
 
 
-def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     name = facts.name
-    if (survey := facts.node_survey) is None or absence.given_up is None:
+    if (survey := facts.node_survey) is None or stop_request.given_up is None:
         return None
     if survey.ha_services is None:
         return facts.unreadable("ha", f"provd could not read the HA services of {name}.", "ha_services")
     here = [
-        one for one in survey.ha_services if facts.is_this_host(one.node) and not absence.gives_up(one.vmid)
+        one
+        for one in survey.ha_services
+        if facts.is_this_host(one.node) and not stop_request.gives_up(one.vmid)
     ]
-    if (absence.shuts_down or absence.sit_out) and not absence.is_due:  # provd takes these from HA first.
-        plan = plan_guests(absence, facts)
+    if (
+        stop_request.shuts_down or stop_request.sit_out
+    ) and not stop_request.is_due:  # provd takes these from HA first.
+        plan = plan_guests(stop_request, facts)
         down = {one.vmid for one in (*plan.shut_down, *plan.sitting_out)}
         here = [one for one in here if one.vmid not in down]
     moving = [one for one in here if not one.stays]
@@ -226,28 +232,28 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     staying = listed([str(one) for one in here if one.stays])
     stay = staying and f"HA maintenance only migrates started services. These stay: {staying}."
     if not moving:
-        if absence.purpose is not Purpose.REBUILD:
+        if stop_request.purpose is not Purpose.REBUILD:
             return None
         if here:
             advice = "" if facts.is_only_node else "To keep their guests, migrate them manually first."
             return warning("ha", stay, evidence, advice)
-        if absence.guests is not Guests.STAY and not facts.credentials.ssh_key:
+        if stop_request.guests is not Guests.STAY and not facts.credentials.ssh_key:
             message = "Without an SSH key, provd cannot put it into HA maintenance."
             return warning("ha", f"{name} has no HA services. {message}")
         everywhere = counted(survey.ha_services, "HA service")
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
-    if absence.is_due:
+    if stop_request.is_due:
         return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Migrate them to other nodes.")
     if facts.is_only_node:
-        advice = SHUT_DOWN if absence.purpose is Purpose.RESTART else "Shut their guests down first."
+        advice = SHUT_DOWN if stop_request.purpose is Purpose.RESTART else "Shut their guests down first."
         message = f"{name} runs {count}, and is the only node."
-        return blocked("ha", message, evidence, "" if absence.leaves else advice)
+        return blocked("ha", message, evidence, "" if stop_request.leaves else advice)
     if facts.fencing is Fencing.DISARMED:
         message = f"{name} runs {count}, but HA is disarmed, so it migrates nothing."
         return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")
-    if absence.guests is Guests.STAY:
+    if stop_request.guests is Guests.STAY:
         message = f"{name} runs {count}. HA would treat them as failed and restart them on other nodes."
-        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Migrate them to other nodes."
+        advice = MOVE_FIRST if stop_request.purpose is Purpose.REBUILD else "Migrate them to other nodes."
         return blocked("ha", message, evidence, advice)
     if not facts.is_online:
         return blocked("ha", f"{name} has {count} and is offline, so HA cannot migrate anything.", evidence)
@@ -272,4 +278,4 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
     message = f"provd first puts {name} into HA maintenance, which migrates {count} to other nodes. {stay}"
-    return evolve(_as_asked(absence)("ha", message.rstrip(), evidence), routine=not stay)
+    return evolve(_as_asked(stop_request)("ha", message.rstrip(), evidence), routine=not stay)

@@ -12,7 +12,7 @@ from attrs import evolve, frozen
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import is_endangered, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.checks import Check, impossible, ok
 from provd.domain.cluster.cluster import ReplicationJob, Survey
@@ -64,23 +64,23 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
     ]
 
 
-def set_aside(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if facts.node_survey is None or facts.is_only_struck_out(absence):
+def set_aside(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    if facts.node_survey is None or facts.is_only_struck_out(stop_request):
         return None
-    if (moved := moved_by_ha(absence, facts)) is not None:
+    if (moved := moved_by_ha(stop_request, facts)) is not None:
         return moved
-    places, here = Places(absence, facts), copies_on(facts.name, facts.survey, facts.away)
+    places, here = Places(stop_request, facts), copies_on(facts.name, facts.survey, facts.away)
     if lost := [one for one in here if _is_lost(places, one)]:
-        return refusal(lost, "may be erased" if absence.erases else "would leave the cluster")
+        return refusal(lost, "may be erased" if stop_request.erases else "would leave the cluster")
     return ok(NAME, f"provd leaves this data as it is: {_named(here)}.") if here else None
 
 
-def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """HA also moves a service that the operator has given up, and chooses its target by itself."""
     survey = facts.node_survey
     if survey is None or not facts.is_online:
         return None
-    plan = plan_guests(absence, facts)
+    plan = plan_guests(stop_request, facts)
     vmids = {one.vmid for one in facts.guests}
     if survey.ha_services is not None:
         vmids = {one.vmid for one in survey.ha_services if facts.is_this_host(one.node) and not one.stays}
@@ -88,7 +88,7 @@ def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     vmids -= {one.vmid for one in (*plan.shut_down, *plan.sitting_out)}
     others = facts.rest.nodes if facts.rest is not None else ()
     found = [one for node in others for one in copies_on(node.name, survey, facts.away) if one.vmid in vmids]
-    places = Places(absence, facts)
+    places = Places(stop_request, facts)
     found = [one for one in found if one.volume is None or is_endangered(places, one.vmid, one.volume)]
     if survey.replication is not None:  # Without a job, a migration overwrites nothing on ZFS.
         with_job = behind_jobs(survey.replication, facts.away)
@@ -131,9 +131,9 @@ def refusal(copies: Sequence[Copy], fate: str) -> Check:
 
 def _is_lost(places: Places, copy: Copy) -> bool:
     """A replica is on the same storages as its guest."""
-    absence, config = places.absence, places.configs.get(copy.vmid)
-    if absence.purpose is Purpose.REMOVAL or not absence.erases:
-        return absence.leaves
+    stop_request, config = places.stop_request, places.configs.get(copy.vmid)
+    if stop_request.purpose is Purpose.REMOVAL or not stop_request.erases:
+        return stop_request.leaves
     if copy.volume is not None:
         return places.is_lost(places.of_own_volume(copy.volume.name))
     if config is not None and not list(config.all_volumes()):

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import Votes
 from provd.cluster.ok_to_stop.voters import Dependent, dependent
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
@@ -25,30 +25,30 @@ REMOVE_QDEVICE = (
 )
 
 
-def maintenance(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def maintenance(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Without this list, the votes cannot be counted."""
     return unread_maintenance(facts)
 
 
-def unread_maintenance(facts: AbsenceFacts) -> Check | None:
+def unread_maintenance(facts: StopFacts) -> Check | None:
     if (survey := facts.node_survey) is None or survey.ha_maintenance is not None:
         return None
     message = "provd could not read which nodes are in HA maintenance."
     return facts.unreadable("maintenance", message, "ha_maintenance")
 
 
-def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """While the member is away and not removed. The expected votes are only lowered for one that leaves."""
     survey, cluster, rest = facts.node_survey, facts.cluster, facts.rest
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
     name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}
-    lost = dependent(absence, facts)
+    lost = dependent(stop_request, facts)
     cluster = lost.taken_from(cluster)
     votes = (
         f"{cluster.votes_without(absent)} of {cluster.expected_votes} votes remain, {cluster.quorum} needed"
     )
-    can_lower = absence.leaves and not absence.keep_entry and facts.credentials.ssh_key
+    can_lower = stop_request.leaves and not stop_request.keep_entry and facts.credentials.ssh_key
     found = quorum_without(
         survey.cluster, name, facts.others_away, facts.others_off, can_lower_expected=can_lower
     )
@@ -64,7 +64,7 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
             plural = "vote" if spare == 1 else "votes"
             return ok("quorum", f"Quorum holds with {spare} {plural} to spare while {name} is away.", votes)
         case Quorum.KEPT:
-            result = warning if absence.leaves else ok
+            result = warning if stop_request.leaves else ok
             return result("quorum", f"Quorum holds with no votes to spare while {name} is away.", votes)
         case Quorum.BRIEFLY_LOST:
             return warning(
@@ -72,21 +72,23 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 f"{listed([node.name for node in rest.nodes])} will have no quorum for a few seconds when "
                 f"{name} leaves, until provd lowers the expected votes ({_lower_expected(rest)}).",
                 votes,
-                f"Restart no node while {name} is off: it would start no guest." if absence.is_move else "",
+                f"Restart no node while {name} is off: it would start no guest."
+                if stop_request.is_move
+                else "",
             )
         case Quorum.BUSY:
             return waiting(
-                "quorum", f"{name} {after_others(facts, 'leave' if absence.leaves else 'go')}", votes
+                "quorum", f"{name} {after_others(facts, 'leave' if stop_request.leaves else 'go')}", votes
             )
-        case Quorum.VOTE_EXPECTED | Quorum.LAST_MEMBER if facts.away.returning and not absence.leaves:
+        case Quorum.VOTE_EXPECTED | Quorum.LAST_MEMBER if facts.away.returning and not stop_request.leaves:
             back = listed(sorted(facts.away.returning))
             return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
-        case Quorum.LAST_MEMBER if absence.restores_cluster and facts.is_only_node:
+        case Quorum.LAST_MEMBER if stop_request.restores_cluster and facts.is_only_node:
             message = f"{name} is the only node. provd saves the cluster's configuration, and restores it."
             return ok("quorum", message, votes)
-        case Quorum.LAST_MEMBER if absence.purpose is Purpose.RESTART:
+        case Quorum.LAST_MEMBER if stop_request.purpose is Purpose.RESTART:
             return ok("quorum", f"{name} is the only node.", votes)
-        case Quorum.VOTE_EXPECTED if _goes_without_quorum(absence, facts):
+        case Quorum.VOTE_EXPECTED if _goes_without_quorum(stop_request, facts):
             if facts.others_away:
                 return waiting("quorum", f"{name} {after_others(facts, 'go')}", votes)
             return warning(
@@ -98,13 +100,13 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
         case Quorum.NONE:
             advice = regain_quorum(cluster)
             is_pair = len(rest.nodes) == 1 and not cluster.qdevice_votes
-            if absence.purpose is Purpose.REMOVAL and is_pair and not facts.is_online:
+            if stop_request.purpose is Purpose.REMOVAL and is_pair and not facts.is_online:
                 advice += (
                     f" To remove {name} anyway, switch it off for good, and run {_lower_expected(rest)} on "
                     f"{rest.nodes[0].name}: HA may then start its guests there."
                 )
             return impossible("quorum", "The cluster has no quorum.", votes, advice)
-        case Quorum.LAST_MEMBER if absence.purpose is Purpose.REBUILD:
+        case Quorum.LAST_MEMBER if stop_request.purpose is Purpose.REBUILD:
             return impossible(
                 "quorum",
                 f"{name} is the only node of its cluster, so it can only come back from backups.",
@@ -112,7 +114,7 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
                 "saves and restores the cluster's configuration.",
             )
-    why, advice = _loss(found, absence, facts, rest)
+    why, advice = _loss(found, stop_request, facts, rest)
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
     )
@@ -142,17 +144,17 @@ def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
     return impossible("quorum", message, votes, advice)
 
 
-def _goes_without_quorum(absence: Absence, facts: AbsenceFacts) -> bool:
+def _goes_without_quorum(stop_request: StopRequest, facts: StopFacts) -> bool:
     """Whether the others could never do without its vote, as in a cluster of two. A restart goes ahead."""
     cluster = facts.cluster
-    if absence.purpose is not Purpose.RESTART or cluster is None or facts.others_off:
+    if stop_request.purpose is not Purpose.RESTART or cluster is None or facts.others_off:
         return False
     return quorum_without(cluster, facts.name, (), (), can_lower_expected=False) is Quorum.VOTE_EXPECTED
 
 
-def unexpected_restart(facts: AbsenceFacts, advice: str) -> Check | None:
+def unexpected_restart(facts: StopFacts, advice: str) -> Check | None:
     """For an update that only restarts the member if a package requests that."""
-    if facts.rest is None or not _goes_without_quorum(Absence(purpose=Purpose.RESTART), facts):
+    if facts.rest is None or not _goes_without_quorum(StopRequest(purpose=Purpose.RESTART), facts):
         return None
     return warning(
         "quorum",
@@ -162,14 +164,14 @@ def unexpected_restart(facts: AbsenceFacts, advice: str) -> Check | None:
     )
 
 
-def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def without_quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """HA resets a member a minute after it has lost its quorum."""
-    if not _goes_without_quorum(absence, facts):
+    if not _goes_without_quorum(stop_request, facts):
         return None
     match facts.fencing:
         case Fencing.UNUSED | Fencing.DISARMED:
             return ok(NO_QUORUM, "HA resets no node while the cluster has no quorum.")
-        case Fencing.ARMED if absence.is_due:
+        case Fencing.ARMED if stop_request.is_due:
             return waiting(NO_QUORUM, "HA is still armed.", advice="Look at `ha-manager status`.")
         case Fencing.ARMED:
             return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no node.")
@@ -187,14 +189,14 @@ def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 
 
-def _corosync_objects(facts: AbsenceFacts, cluster: Cluster, absent: Collection[str]) -> bool:
+def _corosync_objects(facts: StopFacts, cluster: Cluster, absent: Collection[str]) -> bool:
     leaving = cluster.votes_without() - cluster.votes_without(absent)
     return isinstance(facts.votes, Votes) and facts.votes.spare < leaving
 
 
-def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -> tuple[str, str]:
+def _loss(found: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cluster) -> tuple[str, str]:
     """The reason and the advice."""
-    could_restart = found is Quorum.VOTE_EXPECTED and absence.purpose is Purpose.RESTART
+    could_restart = found is Quorum.VOTE_EXPECTED and stop_request.purpose is Purpose.RESTART
     if found is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
         return in_maintenance(facts.others_off)
     if found is Quorum.MEMBERS_OFFLINE:
@@ -206,15 +208,15 @@ def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -
         return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"
     if found is Quorum.LAST_MEMBER:
         advice = "Let another node join first."
-        if absence.purpose is Purpose.REMOVAL:
+        if stop_request.purpose is Purpose.REMOVAL:
             advice += (
                 f" `provd host remove {facts.name} --cluster keep` removes it from provd only, with its "
                 "saved settings."
             )
         return "it is the only node", advice
-    if not absence.leaves:
+    if not stop_request.leaves:
         return "the others have too few votes", MORE_VOTES
-    if absence.keep_entry:
+    if stop_request.keep_entry:
         return "its entry is kept, so its vote stays expected", "Rebuild it without `keep_entry`."
     return (
         "provd needs its SSH key to lower the expected votes",
@@ -233,7 +235,7 @@ def in_maintenance(nodes: Collection[str]) -> tuple[str, str]:
     )
 
 
-def after_others(facts: AbsenceFacts, action: str) -> str:
+def after_others(facts: StopFacts, action: str) -> str:
     changing = listed(sorted(facts.others_away))
     return f"will {action} after provd has finished with {changing}: until then, there are no votes to spare."
 
@@ -246,13 +248,13 @@ def _lower_expected(rest: Cluster) -> str:
     return f"`pvecm expected {rest.votes_without()}`"
 
 
-def qdevice(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """Whether all other members get the vote of the QDevice. It also applies to a host that joins."""
     survey, votes = facts.survey, facts.votes
     if (
         not isinstance(survey, Survey)
         or (cluster := survey.cluster) is None
-        or facts.is_only_struck_out(absence)
+        or facts.is_only_struck_out(stop_request)
     ):
         return None
     if "qdevice_votes" in survey.unseen:
@@ -266,7 +268,7 @@ def qdevice(absence: Absence, facts: AbsenceFacts) -> Check | None:
         message = f"The cluster has a QDevice that {survey.asked} does not report, so its votes are unknown."
         return impossible("qdevice", message, advice=f"Start corosync-qdevice there, or {REMOVE_QDEVICE}")
     share = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
-    if absence.purpose is Purpose.REMOVAL and facts.is_online:
+    if stop_request.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove it while all members are online.
         message = f"The QDevice is set up for a cluster with {facts.name}."
         return blocked("qdevice", message, share, f"First {REMOVE_QDEVICE}")

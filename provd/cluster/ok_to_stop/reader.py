@@ -12,7 +12,7 @@ from provd.cluster.final_backup.plan import BackupPlan
 from provd.cluster.ok_to_stop import replies
 from provd.cluster.ok_to_stop.ceph import ask_ceph, runs_ceph
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, BackupRules, CephAnswer, Purpose
+from provd.cluster.ok_to_stop.facts import BackupRules, CephAnswer, Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import NodeView, Votes
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -22,7 +22,7 @@ from provd.proxmox.read.cache import once_per_dry_run
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import Run, read_guests
 
-F = TypeVar("F", bound=AbsenceFacts)
+F = TypeVar("F", bound=StopFacts)
 T = TypeVar("T")
 
 ASK_SECONDS = 30.0
@@ -30,11 +30,11 @@ ASK_SECONDS = 30.0
 
 
 @frozen(eq=False)
-class AbsenceReader:
+class StopFactsReader:
     admin: ClusterAdmin
     seconds: float = ASK_SECONDS
 
-    async def add_to(self, facts: F, absence: Absence) -> F:
+    async def add_to(self, facts: F, stop_request: StopRequest) -> F:
         """Without an SSH key, the conditions have only the survey."""
         survey, member, rest = facts.node_survey, facts.member, facts.rest
         if survey is None or member is None or rest is None or not facts.credentials.ssh_key:
@@ -46,12 +46,12 @@ class AbsenceReader:
             found[field] = await self._answer(work)
 
         async def note_places() -> None:
-            if survey.guests and absence.given_up is not None:
+            if survey.guests and stop_request.given_up is not None:
                 read = partial(self._configs, survey.guests, avoid)
                 await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
-            found["views"] = await self._views(Places(absence, evolve(facts, configs=found["configs"])))
-            if runs_ceph(evolve(facts, views=found["views"])) and absence.purpose is not Purpose.REMOVAL:
-                found["ceph"] = await self.ceph(facts, absence)
+            found["views"] = await self._views(Places(stop_request, evolve(facts, configs=found["configs"])))
+            if runs_ceph(evolve(facts, views=found["views"])) and stop_request.purpose is not Purpose.REMOVAL:
+                found["ceph"] = await self.ceph(facts, stop_request)
 
         async def note_disks() -> None:
             if (machine := await self.admin.machine_of(member.name)) is not None:
@@ -61,18 +61,18 @@ class AbsenceReader:
             nursery.start_soon(note_places)
             if avoid:
                 nursery.start_soon(note, "votes", partial(self._votes, avoid))
-            if absence.purpose is Purpose.RESTART:
+            if stop_request.purpose is Purpose.RESTART:
                 nursery.start_soon(note, "fencing", partial(self.admin.fencing, member.name))
-            if facts.guests and facts.moves_guests(absence):
+            if facts.guests and facts.moves_guests(stop_request):
                 nursery.start_soon(
                     note, "migrations", partial(self.admin.migrations, member.name, facts.guests)
                 )
-            if (absence.erased_disks or absence.is_move) and facts.is_online and not facts.contents:
+            if (stop_request.erased_disks or stop_request.is_move) and facts.is_online and not facts.contents:
                 nursery.start_soon(note_disks)
-        return await self._add_backups(evolve(facts, **found), absence, member.name)
+        return await self._add_backups(evolve(facts, **found), stop_request, member.name)
 
-    async def _add_backups(self, facts: F, absence: Absence, node: str) -> F:
-        if (plan := BackupPlan.of(absence, facts)) is None or not plan.backed_up:
+    async def _add_backups(self, facts: F, stop_request: StopRequest, node: str) -> F:
+        if (plan := BackupPlan.of(stop_request, facts)) is None or not plan.backed_up:
             return facts
         room: dict[str, int | str] = {}
 
@@ -96,10 +96,10 @@ class AbsenceReader:
             rules = await self._answer(read_rules)
         return evolve(facts, backup_room=dict(sorted(room.items())), backup_rules=rules)
 
-    async def ceph(self, facts: AbsenceFacts, absence: Absence) -> CephAnswer:
+    async def ceph(self, facts: StopFacts, stop_request: StopRequest) -> CephAnswer:
         async def ask() -> CephAnswer:
             async with self.admin.open_node(facts.name) as session:
-                return await ask_ceph(session.run, absence, facts)
+                return await ask_ceph(session.run, stop_request, facts)
 
         answer = await self._answer(ask) if facts.is_online else f"{facts.name} is offline"
         return CephAnswer(objection=answer) if isinstance(answer, str) else answer

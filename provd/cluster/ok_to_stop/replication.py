@@ -2,7 +2,7 @@
 
 from attrs import evolve
 
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.text.wording import listed
@@ -10,7 +10,7 @@ from provd.domain.text.wording import listed
 NAME = "replication"
 
 
-def jobs_of(facts: AbsenceFacts) -> list[ReplicationJob]:
+def jobs_of(facts: StopFacts) -> list[ReplicationJob]:
     """Those from and to the host, if it is a member."""
     survey = facts.node_survey
     return [job for job in survey.replication or () if job.involves(facts.name)] if survey else []
@@ -24,21 +24,21 @@ def deletion(jobs: list[ReplicationJob]) -> str:
     return text
 
 
-def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     survey, cluster, name = facts.node_survey, facts.cluster, facts.name
-    if survey is None or cluster is None or facts.is_only_struck_out(absence):
+    if survey is None or cluster is None or facts.is_only_struck_out(stop_request):
         return None
     if survey.replication is None:
         return facts.unreadable(NAME, "provd could not read the replication jobs.", "replication")
     jobs = jobs_of(facts)
-    if not absence.leaves:
+    if not stop_request.leaves:
         jobs = [job for job in jobs if not job.disabled or job.id in facts.away.suspended_jobs]
         if not jobs:
             return None
     names, evidence = listed([job.id for job in jobs]), listed([str(job) for job in jobs], 20)
-    if not absence.leaves:
+    if not stop_request.leaves:
         message = f"The replicas of these jobs age while {name} is off: {names}."
-        return (ok if absence.purpose is Purpose.RESTART else warning)(
+        return (ok if stop_request.purpose is Purpose.RESTART else warning)(
             NAME, f"{message} provd completes them afterwards."
         )
     reachable = {node.name for node in cluster.nodes if node.online or facts.is_this_host(node.name)}
@@ -48,17 +48,17 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         for guest in survey.guests or ()
         if guest.node not in reachable and (name.lower(), guest.vmid) in facts.away.paused_replicas
     }
-    if last := {vmid for vmid in last if not absence.gives_up(vmid)}:
+    if last := {vmid for vmid in last if not stop_request.gives_up(vmid)}:
         names = listed([str(vmid) for vmid in sorted(last)])
         message = f"{name} may have the only copy of these guests, whose node is offline: {names}."
         advice = "Bring their node back, or recover them from their replicas first."
         guests = tuple(one for one in survey.guests or () if one.vmid in last)
         return evolve(blocked(NAME, message, evidence, advice), guests=guests)
-    if jobs and absence.purpose is Purpose.REMOVAL and facts.is_online:
+    if jobs and stop_request.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove a replica while its node is online.
         advice = f"Remove them first with {deletion(jobs)}"
         return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
-    if absence.purpose is Purpose.REBUILD and (removing := [job.id for job in jobs if job.removing]):
+    if stop_request.purpose is Purpose.REBUILD and (removing := [job.id for job in jobs if job.removing]):
         message = f"These replication jobs are being removed: {listed(removing)}."
         return blocked(NAME, message, evidence, "Wait until `pvesr list` no longer has them.")
     return None

@@ -7,7 +7,7 @@ from attrs import evolve, field, frozen
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import GuestPlan, loses_nothing, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Place, Places, Use
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.text.wording import capitalized, listed
@@ -44,15 +44,15 @@ def provided(places: Places) -> Sequence[Provided]:
     return list(found.values())
 
 
-def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
-    if (survey := facts.node_survey) is None or absence.given_up is None:
+def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    if (survey := facts.node_survey) is None or stop_request.given_up is None:
         return None
     if survey.storages is None:
         return facts.unreadable(NAME, "provd could not read the storage configuration.", "storages")
-    places, plan = Places(absence, facts), plan_guests(absence, facts)
+    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     every = provided(places)
     stopping = {one.vmid for one in plan.stopping} | {
-        one.vmid for one in facts.guests if absence.gives_up(one.vmid)
+        one.vmid for one in facts.guests if stop_request.gives_up(one.vmid)
     }
     gone = [
         one for one in every if one.place.on_node or (one.place.guest and one.place.guest.vmid in stopping)
@@ -67,7 +67,7 @@ def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
     if has_stopping or facts.view is None:
         notes += [_doubt(facts, one) for one in every if one.place.unknown_server]
     pinned = [f"{one.id} ({one.kind})" for one in survey.storages if any(map(facts.is_this_host, one.nodes))]
-    if pinned and absence.purpose is Purpose.REBUILD:
+    if pinned and stop_request.purpose is Purpose.REBUILD:
         notes.append(
             f"Storage {listed(pinned)} is restricted to nodes that include {facts.name}. It works again "
             "after the rebuild if it is on a disk that is kept."
@@ -78,11 +78,11 @@ def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
     return ok(NAME, f"No guest on another node depends on the storage of {facts.name}.", evidence)
 
 
-def shares(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """It is a check of its own, because whoever gives up a guest has not given up any backups."""
-    if facts.node_survey is None or not absence.erases or absence.given_up is None:
+    if facts.node_survey is None or not stop_request.erases or stop_request.given_up is None:
         return None
-    places, plan = Places(absence, facts), plan_guests(absence, facts)
+    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     lost = [one for one in provided(places) if one.has_backups and _is_lost(places, plan, one.place)]
     message = " ".join(f"{_fate(places, plan, one)} It is a storage for backups." for one in lost)
     return blocked("shares", message, advice="Copy them, and disable the storage.") if lost else None
@@ -94,7 +94,7 @@ def _problem(places: Places, plan: GuestPlan, one: Provided) -> Check | None:
     at_risk = [use.guest for use in one.uses if use.is_open or (is_lost and use.is_data)]
     safe = [*plan.shut_down, *(plan.sitting_out if one.place.on_node or not is_lost else ())]
     at_risk = [guest for guest in at_risk if guest not in safe]
-    if users := tuple(dict.fromkeys(it for it in at_risk if not places.absence.gives_up(it.vmid))):
+    if users := tuple(dict.fromkeys(it for it in at_risk if not places.stop_request.gives_up(it.vmid))):
         advice = "Move their data to another storage" + ("." if is_lost else ", or shut them down.")
         return evolve(
             blocked(NAME, f"{fate} These guests use it: {_placed(users)}.", advice=advice), guests=users
@@ -112,8 +112,8 @@ def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
     if place.guest in plan.sitting_out:
         return False
     moves = any(one.guest.vmid == place.guest.vmid and one.way is not Way.STAYS for one in plan.moves)
-    is_removed = places.absence.purpose is Purpose.REMOVAL
-    return places.absence.leaves and not moves and (is_removed or not loses_nothing(places, place.guest))
+    is_removed = places.stop_request.purpose is Purpose.REMOVAL
+    return places.stop_request.leaves and not moves and (is_removed or not loses_nothing(places, place.guest))
 
 
 def _fate(places: Places, plan: GuestPlan, one: Provided) -> str:
@@ -122,22 +122,26 @@ def _fate(places: Places, plan: GuestPlan, one: Provided) -> str:
     if not _is_lost(places, plan, one.place):
         effect = "so it is not available meanwhile" if server else f"so it is not shared while {name} is away"
     else:
-        effect = "and its data may be erased" if places.absence.erases else "and leaves the cluster with it"
+        effect = (
+            "and its data may be erased" if places.stop_request.erases else "and leaves the cluster with it"
+        )
     return f"{capitalized(one.title)} {where}, {effect}."
 
 
 def _note(places: Places, plan: GuestPlan, one: Provided) -> str:
-    users = [use.guest for use in one.uses if use.is_data and not places.absence.gives_up(use.guest.vmid)]
+    users = [
+        use.guest for use in one.uses if use.is_data and not places.stop_request.gives_up(use.guest.vmid)
+    ]
     waiting = f" These guests cannot start without it: {_placed(users)}." if users else ""
     return _fate(places, plan, one) + waiting
 
 
-def _doubt(facts: AbsenceFacts, one: Provided) -> str:
+def _doubt(facts: StopFacts, one: Provided) -> str:
     suspect = f"a guest of {facts.name}" if facts.view is not None else facts.name
     return f"provd cannot tell whether {one.place.unknown_server}, which serves {one.title}, is {suspect}."
 
 
-def _unread(facts: AbsenceFacts) -> str:
+def _unread(facts: StopFacts) -> str:
     reasons: Mapping[str, object] = {"the configurations of the guests": facts.configs, **facts.views}
     return "; ".join(f"{what}: {reason}" for what, reason in reasons.items() if isinstance(reason, str))
 

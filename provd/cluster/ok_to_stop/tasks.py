@@ -1,7 +1,7 @@
 """Whether a backup, a restore or another task still needs the node."""
 
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.storage import provided
 from provd.domain.checks import Check, ok, waiting
 from provd.domain.text.wording import listed
@@ -11,7 +11,7 @@ MIGRATIONS = ("qmigrate", "vzmigrate", "hamigrate", "migrateall")
 """They run on the source, and do not name their target."""
 
 
-def tasks(absence: Absence, facts: AbsenceFacts) -> Check | None:
+def tasks(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     """The tasks of other members count if the node provides a storage, because they may write to it."""
     if (survey := facts.node_survey) is None or not facts.is_online:
         return None
@@ -20,7 +20,7 @@ def tasks(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return waiting(NAME, message, advice="To go on sooner, cancel the rescue.")
     if survey.tasks is None:
         return facts.unreadable(NAME, f"provd could not read which tasks run on {facts.name}.", "tasks")
-    serves = any(not one.place.unknown_server for one in provided(Places(absence, facts)))
+    serves = any(not one.place.unknown_server for one in provided(Places(stop_request, facts)))
     counted = (
         one for one in survey.tasks if serves or facts.is_this_host(one.node) or one.kind in MIGRATIONS
     )

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 from provd.cluster.drain.placement import Way
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop.data_locations import Place, Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts
+from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import Votes
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.quorum import RequiredVotes
@@ -28,11 +28,11 @@ class Dependent:
         return evolve(cluster, qdevice_online=has_qdevice).with_off(self.nodes)
 
 
-def dependent(absence: Absence, facts: AbsenceFacts) -> Dependent:
+def dependent(stop_request: StopRequest, facts: StopFacts) -> Dependent:
     """A guest that migrates runs again before the node goes, even if it restarts for that."""
     if facts.rest is None or not facts.is_online:
         return Dependent()
-    places, plan = Places(absence, facts), plan_guests(absence, facts)
+    places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     moving = {one.guest.vmid for one in plan.moves if one.way is not Way.STAYS}
     moving |= {one.vmid for one in plan.busy}
 
@@ -58,10 +58,10 @@ def dependent(absence: Absence, facts: AbsenceFacts) -> Dependent:
     return Dependent(qdevice=bool(server), nodes=frozenset(nested), reasons=tuple(reasons))
 
 
-def required(absence: Absence, facts: AbsenceFacts) -> RequiredVotes:
+def required(stop_request: StopRequest, facts: StopFacts) -> RequiredVotes:
     """For facts that have passed the gate. In a cluster of two, it is less than the quorum."""
     assert facts.cluster is not None, "the gate has read it"
-    lost = dependent(absence, facts)
+    lost = dependent(stop_request, facts)
     cluster = lost.taken_from(facts.cluster)
     absent = {facts.name, *facts.others_away, *facts.others_off, *lost.nodes}
     return RequiredVotes(

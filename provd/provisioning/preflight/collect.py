@@ -12,7 +12,7 @@ from provd.baremetal.installer.plan import plan_or_reason
 from provd.baremetal.power.control import PowerControl
 from provd.baremetal.protection import Protection
 from provd.cluster.ok_to_stop.facts import Credentials
-from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
@@ -75,7 +75,7 @@ class Preflight:
         survey: Ask,
         machine_of: MachineOf,
         last_guests: LastGuests,
-        absences: AbsenceReader,
+        stop_facts_reader: StopFactsReader,
         access: ClusterAccess,
         protection: Protection,
         power: PowerControl,
@@ -97,7 +97,7 @@ class Preflight:
         self._survey = survey
         self._machine_of = machine_of
         self.last_guests = last_guests
-        self.absences = absences
+        self.stop_facts_reader = stop_facts_reader
         self._access = access
         self._protection = protection
         self._power = power
@@ -130,7 +130,7 @@ class Preflight:
         `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
         and `future` the stored host.
         """
-        self.absences.admin.forget_logins()
+        self.stop_facts_reader.admin.forget_logins()
         host = future or self._store.read(lambda db: hosts.get(db, host_id))
         before = self._store.read(Away.read)
         lookup = await self.look_up(host, password)
@@ -172,7 +172,7 @@ class Preflight:
             new_cluster=new_cluster,
             stranger=await self._find_stranger(facts, lookup),
         )
-        facts = await self.absences.add_to(facts, facts.absence)
+        facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
         return await self._with_occupants(await self._restoration.add_to(facts, restore, password))
 
     async def foresee(self, host: Host, survey: Survey | str) -> Facts:

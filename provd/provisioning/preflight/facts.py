@@ -8,7 +8,7 @@ from types import MappingProxyType
 from attrs import Factory, evolve, field, frozen
 
 from provd.baremetal.protection import runs_provd
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.config.provisioning import SshSection
 from provd.config.server_types import ServerType
 from provd.domain.baremetal.hardware import Disk, Hardware
@@ -137,7 +137,7 @@ class Restoration:
 
 
 @frozen(kw_only=True)
-class Facts(AbsenceFacts):
+class Facts(StopFacts):
     at: datetime
     host: Host
     name: str = field(init=False, default=Factory(lambda self: self.host.hostname, takes_self=True))
@@ -262,9 +262,9 @@ class Facts(AbsenceFacts):
         return tuple(disk.device for disk in self.disk_selection.chosen)
 
     @property
-    def absence(self) -> Absence:
+    def stop_request(self) -> StopRequest:
         """That of a rebuild."""
-        return Absence(
+        return StopRequest(
             purpose=Purpose.REBUILD,
             guests=Guests.chosen(move=self.drain, restart=self.restart_guests),
             keep_entry=self.keep_entry,
@@ -284,7 +284,7 @@ class Facts(AbsenceFacts):
     @property
     def drains(self) -> bool:
         """Whether provd puts the host into HA maintenance."""
-        return self.moves_guests(self.absence)
+        return self.moves_guests(self.stop_request)
 
     @property
     def wanted_addresses(self) -> tuple[IPAddress, ...]:

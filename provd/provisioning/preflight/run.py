@@ -202,7 +202,7 @@ def run_checks(facts: Facts) -> PreflightReport:
     """The gate says whether the cluster can do without the host. Where it objects, its check counts."""
     found = [*check_target(facts), *(check(facts) for check in (JOINING if facts.onto else CHECKS))]
     checks = {one.name: one for one in found if one is not None}
-    for one in conditions.check(facts.absence, facts):
+    for one in conditions.check(facts.stop_request, facts):
         if one.blocks or one.name not in checks or not checks[one.name].blocks:
             checks[one.name] = one
     return PreflightReport(

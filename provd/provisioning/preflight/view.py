@@ -113,8 +113,8 @@ class PreflightView(TypedDict):
 
 def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
     erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
-    selection, guests = facts.disk_selection, plan_guests(facts.absence, facts)
-    backups = BackupPlan.of(facts.absence, facts)
+    selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
+    backups = BackupPlan.of(facts.stop_request, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
     return {
         "host_id": report.host_id,
@@ -132,7 +132,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "given_up": given_up_view(report),
         "restarting": [one.guest.label for one in guests.moves if one.way is Way.RESTARTS],
         "interrupted": [one.label for one in guests.restarted],
-        "sitting_out": [one.label for one in guests.sitting_out or immovable(facts.absence, facts)],
+        "sitting_out": [one.label for one in guests.sitting_out or immovable(facts.stop_request, facts)],
         "back_up_guests": facts.sit_out is not None,
         "backup_storage": backups.decided().storage if backups else "",
         "backup_storages": list(backups.choices) if backups else [],

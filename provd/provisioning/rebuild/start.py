@@ -227,7 +227,7 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
 
 
 def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
-    ceph, backups = runs_ceph(facts), BackupPlan.of(facts.absence, facts)
+    ceph, backups = runs_ceph(facts), BackupPlan.of(facts.stop_request, facts)
     return Safeguards(
         ceph=ceph,
         overridden=tuple(check.name for check in report.blockers),

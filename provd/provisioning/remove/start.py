@@ -11,7 +11,7 @@ import trio
 from attrs import evolve
 
 from provd.cluster.ok_to_stop import conditions, protected_volumes
-from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, Conflict
@@ -92,18 +92,20 @@ class DecommissionStarter:
             raise Conflict(
                 f"only {member.name} itself responds, and a node cannot remove itself from its cluster"
             )
-        absence = Absence(
+        stop_request = StopRequest(
             purpose=Purpose.REMOVAL,
             guests=Guests.MOVE if keeps_guests and facts.guests else Guests.STAY,
             erases=wipe,
             given_up=frozenset() if keeps_guests else None,
         )
-        checks = conditions.check(absence, await self._preflight.absences.add_to(facts, absence))
+        checks = conditions.check(
+            stop_request, await self._preflight.stop_facts_reader.add_to(facts, stop_request)
+        )
         if blockers := [one for one in checks if one.blocks]:
             raise Conflict(" ".join(map(conditions.explained, blockers)))
-        drain = self._drain or absence.guests is Guests.MOVE
+        drain = self._drain or stop_request.guests is Guests.MOVE
         wanted = Safeguards(no_guests=keeps_guests)
-        return evolve(options, drain=drain, guests=absence.guests, safeguards=wanted), survey
+        return evolve(options, drain=drain, guests=stop_request.guests, safeguards=wanted), survey
 
     async def find_node(self, host: Host, password: Secret | None = None) -> Node | None:
         """The host's entry in the cluster, if there is one. Raises `ClusterFailed`."""

@@ -91,7 +91,10 @@ def run_move_checks(
     """None of them can be forced."""
     found = [_can_begin(facts, earlier, is_half_restored=is_half_restored)]
     if not found[0].blocks:
-        found += [*filter(None, (check(facts) for check in CHECKS)), *conditions.check(facts.absence, facts)]
+        found += [
+            *filter(None, (check(facts) for check in CHECKS)),
+            *conditions.check(facts.stop_request, facts),
+        ]
     found = [_left_behind(one, is_accepted=leave_behind) for one in found]
     return PreflightReport(
         host_id=facts.host.id,

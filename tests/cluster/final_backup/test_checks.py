@@ -34,8 +34,8 @@ def tied(read):
     return tied
 
 
-def erased(facts, absence=CONSENT):
-    return [(one.vmid, one.erased) for one in BackupPlan.of(absence, facts).decided().guests]
+def erased(facts, stop_request=CONSENT):
+    return [(one.vmid, one.erased) for one in BackupPlan.of(stop_request, facts).decided().guests]
 
 
 async def test_the_refusal_names_the_option_that_lets_the_guest_sit_out(tied):

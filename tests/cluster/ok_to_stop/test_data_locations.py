@@ -7,7 +7,7 @@ from fake_root import FakeRoot
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop import conditions
 from provd.cluster.ok_to_stop.data_locations import Places
-from provd.cluster.ok_to_stop.facts import Absence, AbsenceFacts, Credentials, Purpose
+from provd.cluster.ok_to_stop.facts import Credentials, Purpose, StopFacts, StopRequest
 from provd.cluster.ok_to_stop.replies import parse_view, view_command
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain import checks
@@ -82,9 +82,9 @@ STORAGES = {
     "pbs-system": {"type": "pbs", "server": "10.0.0.3", "datastore": "one", "content": "backup"},
     "pbs-tank": {"type": "pbs", "server": "10.0.0.3", "datastore": "two", "content": "backup"},
 }
-REBUILD = Absence(purpose=Purpose.REBUILD, guests=Guests.RESTART, erases=True, erased_disks=DISKS[:1])
-RESTART = Absence(purpose=Purpose.RESTART, guests=Guests.RESTART)
-REMOVAL = Absence(purpose=Purpose.REMOVAL, guests=Guests.MOVE)
+REBUILD = StopRequest(purpose=Purpose.REBUILD, guests=Guests.RESTART, erases=True, erased_disks=DISKS[:1])
+RESTART = StopRequest(purpose=Purpose.RESTART, guests=Guests.RESTART)
+REMOVAL = StopRequest(purpose=Purpose.REMOVAL, guests=Guests.MOVE)
 
 
 def node(directory, name):
@@ -131,7 +131,7 @@ def read(tmp_path):
     """The facts about a cluster with these guests and the storages that they use. Proxmox VE can move all."""
     roots = {name: node(tmp_path, name) for name in MOUNTS}
 
-    async def read(absence, *guests, more=(), fixed=(), backups=(), **survey):
+    async def read(stop_request, *guests, more=(), fixed=(), backups=(), **survey):
         used = {one.storage for _, config in guests for one in config.all_volumes()} | {
             "local",
             *more,
@@ -148,7 +148,7 @@ def read(tmp_path):
             for one in every
             if one.node == "pve3"
         ]
-        facts = AbsenceFacts(
+        facts = StopFacts(
             name="pve3",
             survey=evolve(
                 SURVEY,
@@ -157,10 +157,10 @@ def read(tmp_path):
             credentials=Credentials(password=False, token=True, ssh_key=True),
             configs={one.vmid: config for one, config in guests},
             migrations=Migrations(each=each, room={}, capacities={"pve1": Capacity()}),
-            machine=Identity(disks=DISKS) if absence.erases else None,
-            contents=CONTENTS if absence.erases else {},
+            machine=Identity(disks=DISKS) if stop_request.erases else None,
+            contents=CONTENTS if stop_request.erases else {},
         )
-        places = Places(absence, facts)
+        places = Places(stop_request, facts)
         asked = places.questions(every) + places.server_questions()
         views = {name: parse_view(await root.run(view_command(asked)), asked) for name, root in roots.items()}
         return evolve(facts, views=views)
@@ -169,20 +169,22 @@ def read(tmp_path):
     return read
 
 
-def blocked(absence, facts):
+def blocked(stop_request, facts):
     """The guests that each blocking check names."""
     return {
-        one.name: {it.vmid for it in one.guests} for one in conditions.check(absence, facts) if one.blocks
+        one.name: {it.vmid for it in one.guests}
+        for one in conditions.check(stop_request, facts)
+        if one.blocks
     }
 
 
-def found(absence, facts, name):
-    return next(one for one in conditions.check(absence, facts) if one.name == name)
+def found(stop_request, facts, name):
+    return next(one for one in conditions.check(stop_request, facts) if one.name == name)
 
 
-def fate(absence, facts):
-    plan = plan_guests(absence, facts)
-    return "blocks" if blocked(absence, facts) else "stays" if plan.staying else plan.moves[0].way
+def fate(stop_request, facts):
+    plan = plan_guests(stop_request, facts)
+    return "blocks" if blocked(stop_request, facts) else "stays" if plan.staying else plan.moves[0].way
 
 
 async def test_the_advice_for_a_container_with_a_bind_mount_lets_it_stay(read):
@@ -276,11 +278,11 @@ async def test_a_removed_node_is_not_in_maintenance(read):
 
 
 @pytest.mark.parametrize(
-    "absence", [evolve(REBUILD, erased_disks=DISKS[2:3]), evolve(REBUILD, erased_disks=()), REMOVAL]
+    "stop_request", [evolve(REBUILD, erased_disks=DISKS[2:3]), evolve(REBUILD, erased_disks=()), REMOVAL]
 )
-async def test_a_data_disk_is_only_safe_if_it_is_known_to_stay_in_the_cluster(read, absence):
-    facts = await read(absence, guest(100, disk("tank"), status="stopped"), fixed={100})
-    assert blocked(absence, facts) == {"guests": {100}}
+async def test_a_data_disk_is_only_safe_if_it_is_known_to_stay_in_the_cluster(read, stop_request):
+    facts = await read(stop_request, guest(100, disk("tank"), status="stopped"), fixed={100})
+    assert blocked(stop_request, facts) == {"guests": {100}}
 
 
 @pytest.mark.parametrize(("state", "expected"), [("stopped", "blocks"), ("disabled", "stays")])
@@ -305,12 +307,12 @@ async def test_ha_would_take_a_stopped_service_away_from_its_disk(read, state, e
 )
 async def test_a_guest_of_another_node(read, line, while_it_runs, while_it_is_stopped):
     """Whether it blocks a restart while it runs, and a rebuild while it is stopped."""
-    for absence, status, blocks in (
+    for stop_request, status, blocks in (
         (RESTART, "running", while_it_runs),
         (REBUILD, "stopped", while_it_is_stopped),
     ):
-        facts = await read(absence, guest(100, line, on="pve1", status=status))
-        assert blocked(absence, facts) == ({"storage": {100}} if blocks else {}), absence.purpose
+        facts = await read(stop_request, guest(100, line, on="pve1", status=status))
+        assert blocked(stop_request, facts) == ({"storage": {100}} if blocks else {}), stop_request.purpose
 
 
 async def test_a_node_that_was_not_read_can_pass_on_a_share_of_the_erased_disk(read):

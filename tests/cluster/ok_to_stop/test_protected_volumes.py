@@ -13,7 +13,7 @@ from provd.cluster.drain.placement import Placement, Way
 from provd.cluster.drain.plan import plan_guests
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.cluster import HaService, ReplicationJob
 from provd.domain.errors import ClusterFailed
@@ -30,7 +30,7 @@ RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
 
 
 @pytest.mark.parametrize(
-    ("absence", "storage", "jobs", "away", "advice"),
+    ("stop_request", "storage", "jobs", "away", "advice"),
     [
         (REBUILD, "fast", [JOB], RECORDED, "pvesr enable 100-0"),
         (REBUILD, "fast", [JOB], Away(), "pvesr enable 100-0"),
@@ -46,11 +46,13 @@ RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
         (REBUILD, "fast", [JOB], Away(suspended_jobs=frozenset({"100-0"})), ""),
     ],
 )
-async def test_a_copy_is_only_lost_once_it_is_given_up(read, absence, storage, jobs, away, advice):
-    facts = evolve(await read(absence, guest(100, disk(storage), on="pve1"), replication=jobs), away=away)
-    assert (protected_volumes.NAME in blocked(absence, facts)) == bool(advice)
+async def test_a_copy_is_only_lost_once_it_is_given_up(read, stop_request, storage, jobs, away, advice):
+    facts = evolve(
+        await read(stop_request, guest(100, disk(storage), on="pve1"), replication=jobs), away=away
+    )
+    assert (protected_volumes.NAME in blocked(stop_request, facts)) == bool(advice)
     if advice:
-        check = found(absence, facts, protected_volumes.NAME)
+        check = found(stop_request, facts, protected_volumes.NAME)
         assert (check.final, advice in check.advice) == (True, True)
 
 
@@ -74,7 +76,7 @@ async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, dis
     admin.replication_jobs.return_value = [JOB]
     admin.services.return_value = [HaService(sid="vm:100", node="pve1", state="started")]
     admin.displaced_from.return_value, admin.affinities.return_value = set(), {}
-    gate = Gate(None, AbsenceReader(admin), None)
+    gate = Gate(None, StopFactsReader(admin), None)
     context = SimpleNamespace(node="pve3", password=None, fleet=SimpleNamespace(store=store))
     await gate.require_safe_return(context)
     admin.displaced_from.return_value = displaced

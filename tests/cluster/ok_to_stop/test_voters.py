@@ -19,8 +19,8 @@ TWO = cluster(3).without_node("pve2")
 ROUTER = guest(100, f"net0: virtio={MAC},bridge=vmbr0", name="router")
 
 
-async def with_qdevice(read, absence, host, router="", nodes=TWO, **more):
-    facts = await read(absence, ROUTER, cluster=evolve(nodes, qdevice_votes=1), **more)
+async def with_qdevice(read, stop_request, host, router="", nodes=TWO, **more):
+    facts = await read(stop_request, ROUTER, cluster=evolve(nodes, qdevice_votes=1), **more)
     other, count = read.roots["pve1"], len(nodes.nodes) + 1
     other.put(
         "etc/pve/corosync.conf", f"quorum {{\n  device {{\n    net {{\n      host: {host}\n}}\n}}\n}}\n"
@@ -31,7 +31,7 @@ async def with_qdevice(read, absence, host, router="", nodes=TWO, **more):
     return evolve(facts, votes=parse_votes(await other.run(votes_command())))
 
 
-@pytest.mark.parametrize("absence", [SHUTS_DOWN, evolve(SHUTS_DOWN, is_due=True), REBUILD])
+@pytest.mark.parametrize("stop_request", [SHUTS_DOWN, evolve(SHUTS_DOWN, is_due=True), REBUILD])
 @pytest.mark.parametrize(
     ("host", "router", "needs"),
     [
@@ -43,8 +43,8 @@ async def with_qdevice(read, absence, host, router="", nodes=TWO, **more):
         ("10.7.0.1", "10.0.0.50", ""),
     ],
 )
-async def test_a_qdevice_that_goes_away_with_the_node_has_no_vote(read, absence, host, router, needs):
-    check = found(absence, await with_qdevice(read, absence, host, router, fixed=[100]), "quorum")
+async def test_a_qdevice_that_goes_away_with_the_node_has_no_vote(read, stop_request, host, router, needs):
+    check = found(stop_request, await with_qdevice(read, stop_request, host, router, fixed=[100]), "quorum")
     assert (check.final, f"on or behind {needs}" in check.message) == (bool(needs), bool(needs))
     assert check.evidence.startswith("1 of 3" if needs else "2 of 3")
 

@@ -6,7 +6,7 @@ from unittest.mock import sentinel
 from attrs import evolve, frozen
 
 from provd.cluster.ok_to_stop import conditions
-from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.operations import Guests
@@ -98,7 +98,7 @@ class Lab:
             return [member]
         erases = purpose is Purpose.REBUILD or (purpose is Purpose.REMOVAL and has("--wipe"))
         moves = purpose is not Purpose.REBUILD or has("--migrate-guests")
-        absence = Absence(
+        stop_request = StopRequest(
             purpose=purpose,
             guests=Guests.chosen(move=moves, restart=has("--restart-guests")),
             shuts_down=has("--shut-down-guests"),
@@ -106,4 +106,4 @@ class Lab:
             given_up=frozenset() if erases or facts.is_online else None,
         )
         of_rebuild = (quorum.joining, qdevice.qdevice, replication.replication) * (purpose is Purpose.REBUILD)
-        return [*conditions.check(absence, facts), *(check(facts) for check in of_rebuild)]
+        return [*conditions.check(stop_request, facts), *(check(facts) for check in of_rebuild)]

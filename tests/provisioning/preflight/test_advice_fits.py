@@ -3,7 +3,7 @@
 import pytest
 
 from provd.cluster.ok_to_stop import conditions
-from provd.cluster.ok_to_stop.facts import Absence, Purpose
+from provd.cluster.ok_to_stop.facts import Purpose, StopRequest
 from provd.domain.operations import Guests
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt.checks import check_updates
@@ -12,8 +12,8 @@ from provisioning.preflight.test_checks import GOOD, HERE, JOB, cluster, guest, 
 ALONE = moving(seen(GOOD, cluster=cluster(1, nodes=nodes(3)[2:])), guest(), ha_services=(HERE,))
 
 
-def blockers(facts, **absence):
-    return {one.name: one for one in conditions.check(Absence(**absence), facts) if one.blocks}
+def blockers(facts, **stop_request):
+    return {one.name: one for one in conditions.check(StopRequest(**stop_request), facts) if one.blocks}
 
 
 @pytest.mark.parametrize("guests", Guests)

@@ -8,7 +8,7 @@ import pytest
 from attrs import define, evolve
 
 from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.ok_to_stop.reader import AbsenceReader
+from provd.cluster.ok_to_stop.reader import StopFactsReader
 from provd.config.provisioning import load_config
 from provd.domain.cluster.cluster import Cluster, HaService, Node
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
@@ -63,7 +63,7 @@ async def apply(directory: Path, member: Member) -> bool:
         operation = await parts.fleet.change(
             lambda change: operations.open_(change.db, host, Kind.PROFILE, "a test", change.at)
         )
-        gate = KnownMaintenance(None, AbsenceReader(member), None)
+        gate = KnownMaintenance(None, StopFactsReader(member), None)
         context = evolve(parts.sequencer.services, admin=member, gate=gate).context(operation)
         await set_up.LOG_IN.do(context)
         return await set_up.cluster_needs_network(context)

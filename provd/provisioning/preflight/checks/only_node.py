@@ -15,7 +15,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 def cluster(facts: Facts) -> Check | None:
     name = "only node"
-    if not facts.is_only_node or not facts.absence.restores_cluster:
+    if not facts.is_only_node or not facts.stop_request.restores_cluster:
         return None
     if not facts.credentials.ssh_key:
         message = "provd needs its SSH key to save the cluster's configuration."
@@ -35,8 +35,8 @@ def cluster(facts: Facts) -> Check | None:
 
 def _resting_servers(facts: Facts) -> list[Server]:
     """Those that provd shuts down. In a larger cluster, that is mostly a router with its own network card."""
-    guests = plan_guests(facts.absence, facts).sitting_out if facts.sit_out is not None else ()
-    places = Places(facts.absence, facts)
+    guests = plan_guests(facts.stop_request, facts).sitting_out if facts.sit_out is not None else ()
+    places = Places(facts.stop_request, facts)
     return [
         it for one in guests if one.status == "running" for it in places.present_servers.of_guest(one.vmid)
     ]

@@ -13,8 +13,8 @@ def own_guest(facts: Facts) -> Check | None:
     """provd does not erase itself, whatever the operator forces."""
     if not facts.own_guest:
         return None
-    moving = guests(facts.absence, facts)
-    stays = any(one.vmid == facts.own_vmid for one in plan_guests(facts.absence, facts).sitting_out)
+    moving = guests(facts.stop_request, facts)
+    stays = any(one.vmid == facts.own_vmid for one in plan_guests(facts.stop_request, facts).sitting_out)
     if facts.drains and moving is not None and not moving.blocks and not stays:
         return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
     advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
