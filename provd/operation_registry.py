@@ -10,7 +10,7 @@ from provd.provisioning.rebuild import only_node
 from provd.provisioning.rebuild import operation as rebuild
 from provd.provisioning.remove import operation as removal
 from provd.provisioning.selftest import operation as selftest
-from provd.recovery.failback import operation as homecoming
+from provd.recovery.failback import operation as failback
 from provd.recovery.move import operation as move
 from provd.recovery.repair import operation as repair
 from provd.recovery.replace import operation as replace
@@ -29,7 +29,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
     Kind.GUESTS: operation.GUESTS,
-    Kind.HOMECOMING: homecoming.HOMECOMING,
+    Kind.HOMECOMING: failback.FAILBACK,
     Kind.SELFTEST: selftest.SELFTEST,
     Kind.UPDATE: update.UPDATE,
     Kind.RESTART: update.RESTART,

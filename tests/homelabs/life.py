@@ -67,7 +67,7 @@ class Life:
         for node in online:
             yield (1 if away else 3) / len(online), self.fail, node
             yield 2 / len(online), self.update, node
-            for table, event in (("rescued_guests", self.bring_home), ("spare_volumes", self.use_old)):
+            for table, event in (("rescued_guests", self.fail_back), ("spare_volumes", self.use_old)):
                 if self.world.rows(
                     f"SELECT 1 FROM {table} JOIN hosts ON id = host_id AND hostname = '{node}'"
                 ):
@@ -205,7 +205,7 @@ class Life:
             await self.owner.tend_guests()
         await self.cancel()
 
-    async def bring_home(self, node):
+    async def fail_back(self, node):
         await self.carry_out(node, "return", guests=[])
 
     async def use_old(self, node):

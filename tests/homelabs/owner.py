@@ -156,12 +156,12 @@ class Owner:
 
     async def bring_guests_home(self) -> None:
         for _ in range(ATTEMPTS):
-            trips = (await self.post(f"{self.path}/return?dry_run=true"))["guests"]
-            refusals = [one["message"] for one in trips if not one["can_return"]]
+            planned_failbacks = (await self.post(f"{self.path}/return?dry_run=true"))["guests"]
+            refusals = [one["message"] for one in planned_failbacks if not one["can_return"]]
             if not await self._obey(refusals):
                 break
         self.failures += [f"no return: {one}" for one in refusals]
-        if ready := [one["vmid"] for one in trips if one["can_return"]]:
+        if ready := [one["vmid"] for one in planned_failbacks if one["can_return"]]:
             await self._carry_out("return", guests=ready)
 
     def _is_up(self, server: str) -> bool:

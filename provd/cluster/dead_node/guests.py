@@ -16,7 +16,7 @@ from provd.cluster.dead_node.detaching import with_way_to_detach
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.free_space import missing_at_home
 from provd.cluster.dead_node.lost_storages import known_servers, stopped_servers
-from provd.cluster.dead_node.misplaced_guests import with_way_home
+from provd.cluster.dead_node.misplaced_guests import with_advice_to_return
 from provd.cluster.dead_node.missing_paths import missing_paths
 from provd.cluster.dead_node.query import Inquiry
 from provd.domain.cluster.storage_content import takes_disks_of
@@ -132,7 +132,7 @@ class FateReader(Inquiry):
             found = await with_backup(self, guest, await self._with_replica(guest, found), backup)
             found = evolve(found, missing_room=await missing_at_home(self, guest, found))
         fate = with_way_to_detach(fate_of(self.outage.explain(found), self.view.at), guest)
-        return with_way_home(fate, guest, self.node, self.view)
+        return with_advice_to_return(fate, guest, self.node, self.view)
 
     async def disks(self, guest: StoredGuest) -> list[VolumeFate]:
         return await each(partial(self._disk, guest), guest.disks)

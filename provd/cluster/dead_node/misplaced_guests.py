@@ -9,7 +9,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
 
 
-def with_way_home(found: GuestFate, stored: StoredGuest, home: str, view: ClusterView) -> GuestFate:
+def with_advice_to_return(found: GuestFate, stored: StoredGuest, home: str, view: ClusterView) -> GuestFate:
     if home not in view.online or not _needs_home(found, view):
         return found
     if view.jobs is None:

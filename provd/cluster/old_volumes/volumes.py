@@ -22,7 +22,7 @@ from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import read_room
 from provd.recovery.failback.collect import look_at
-from provd.recovery.failback.devices import Home
+from provd.recovery.failback.devices import HomeNode
 from provd.recovery.failback.record import save_look
 from provd.store import hosts
 from provd.store.database import Db
@@ -259,7 +259,7 @@ class GuestVolumes:
             storage = min(silent).partition(":")[0]
             raise ClusterFailed(f"{node} does not list {min(silent)}{look.home.why_silent(storage)}")
 
-    def _may_rename(self, host: Host, spare: Spare, home: Home) -> bool:
+    def _may_rename(self, host: Host, spare: Spare, home: HomeNode) -> bool:
         name, is_on_zfs = spare.volume.name, spare.volume.name.partition(":")[0] in self._pools
         if is_template(name) or is_dated(name, spare.guest.at):  # Linked clones name their template.
             return False

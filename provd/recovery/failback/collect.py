@@ -19,14 +19,14 @@ from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, T, Witnesses, each, run_on
 from provd.proxmox.read.resources import read_offers
 from provd.recovery.failback import commands
-from provd.recovery.failback.devices import Home, is_same_guest, mapping_of, paths_of, volumes_of
+from provd.recovery.failback.devices import HomeNode, is_same_guest, mapping_of, paths_of, volumes_of
 from provd.recovery.failback.storage_route import unmarked_mounts
 
 
 @frozen(kw_only=True)
 class Look:
     view: ClusterView
-    home: Home
+    home: HomeNode
     configs: Mapping[int, StoredGuest]
     """Of all guests of the cluster."""
 
@@ -73,7 +73,7 @@ async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest
         one for one in storages.values() if one.is_on(node) and (one.storage in named or _has_disks(one))
     ]
     answers = await each(lambda one: witnesses.ask([node], commands.read_times, node, one), asked)
-    home = Home(
+    home = HomeNode(
         node=node,
         machine=str(host.mac),
         storages=storages,

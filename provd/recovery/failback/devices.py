@@ -22,7 +22,7 @@ _BY_POSITION = re.compile(r"/sys/bus/pci/|/dev/(sd[a-z]|nvme\d|disk/by-path/)")
 
 
 @frozen(kw_only=True)
-class Home:
+class HomeNode:
     """What the node has now."""
 
     node: str
@@ -109,7 +109,7 @@ def mapping_of(line: Line) -> str:
     return next((one.path for one in config.paths() if one.is_mapped), "")
 
 
-def belongings(guest: RescuedGuest, stored: StoredGuest, home: Home) -> Belongings:
+def belongings(guest: RescuedGuest, stored: StoredGuest, home: HomeNode) -> Belongings:
     """`guest` has only verified volumes."""
     found, now = Belongings(), dict(stored.config.settings)
     unused = [(one.key, one.name) for one in guest.volumes if one.key.startswith("unused")]
@@ -151,7 +151,7 @@ def swapped(spares: Collection[Spare], stored: StoredGuest) -> list[Line]:
     return list(lines.items())
 
 
-def _is_local(volume: str, home: Home) -> bool:
+def _is_local(volume: str, home: HomeNode) -> bool:
     storage = home.storages.get(volume.partition(":")[0])
     return storage is None or not storage.is_shared
 
@@ -160,7 +160,7 @@ def _disk_of(line: Line) -> str:
     return next((one.name for one in config_of(line).volumes() if one.storage and not one.is_cdrom), "")
 
 
-def _has_already(stored: StoredGuest, line: Line, home: Home) -> bool:
+def _has_already(stored: StoredGuest, line: Line, home: HomeNode) -> bool:
     key, value = line
     if disk := _disk_of(line):
         # A restored volume of another slot can have got its name.
@@ -174,7 +174,7 @@ def _has_already(stored: StoredGuest, line: Line, home: Home) -> bool:
     )
 
 
-def _why_never(guest: RescuedGuest, line: Line, home: Home) -> str:
+def _why_never(guest: RescuedGuest, line: Line, home: HomeNode) -> str:
     if guest.machine != home.machine and any(_BY_POSITION.match(one) for one in paths_of(line)):
         return f"{home.node} is another machine now, on which it can be another device. Add it in Proxmox VE"
     if any(":iso/" in one and home.has(one) is False for one in volumes_of(line)):
@@ -187,7 +187,7 @@ def _why_never(guest: RescuedGuest, line: Line, home: Home) -> str:
     return "the volume with that name is newer than the rescue" if old and old.is_newer else ""
 
 
-def _why_not_now(line: Line, home: Home, now: Mapping[str, str]) -> str:
+def _why_not_now(line: Line, home: HomeNode, now: Mapping[str, str]) -> str:
     if absent := sorted(home.absent.intersection(paths_of(line))):
         return f"{' and '.join(absent)} is missing or not mounted on {home.node}"
     if (mapping := mapping_of(line)) and mapping not in home.mappings:
@@ -217,7 +217,7 @@ def _slot(line: Line, now: Mapping[str, str]) -> str:
     return next((f"{bus}{n}" for n in range(_SLOTS.get(bus, 0)) if f"{bus}{n}" not in now), "")
 
 
-def _cautions(line: Line, home: Home) -> Iterator[str]:
+def _cautions(line: Line, home: HomeNode) -> Iterator[str]:
     if path := _mount_point(line):
         yield f"That hides the files which it has written to {path} since its rescue. They are not deleted."
     device = config_of(line).options(line[0], "host").get("host", "").lower().replace("0x", "")

@@ -19,7 +19,7 @@ from provd.proxmox.commands.leave import STILL_RUNS
 from provd.proxmox.read import guests
 from provd.recovery.failback import commands
 from provd.recovery.failback.devices import Belongings, swapped
-from provd.recovery.failback.plan import Planner, Trip
+from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.recovery.failback.record import planner_for
 from provd.recovery.failback.rename_volumes import make_way, saved_look
 from provd.recovery.failback.suspend import Surroundings
@@ -29,7 +29,7 @@ from provd.store.recovery import failback
 
 
 @frozen
-class Homecoming:
+class GuestFailback:
     """Its methods raise `ClusterFailed`, `SshFailed`, `DeadlinePassed` and `Conflict`."""
 
     context: Context
@@ -39,26 +39,32 @@ class Homecoming:
     def _around(self) -> Surroundings:
         return Surroundings(self.context, self.vmid)
 
-    async def bring_home(self) -> Sequence[str]:
+    async def fail_back(self) -> Sequence[str]:
         """Returns what the guest lacks."""
-        planner, trip = await self._plan()
-        if trip.is_unrestored:
+        planner, planned_failback = await self._plan()
+        if planned_failback.is_unrestored:
             await self._settle()
             if self.vmid not in self.context.fleet.store.read(
                 lambda db: failback.of(db, self.context.host_id)
             ):
                 return ()
-            planner, trip = await self._plan()
-            if trip.is_unrestored:
+            planner, planned_failback = await self._plan()
+            if planned_failback.is_unrestored:
                 name = self.context.host.hostname
                 raise ClusterFailed(f"no restore of provd has locked it: see `provd host guests {name}`")
-        if trip.stored is not None:
-            await make_way(self.context, trip.guest, planner.look.home, trip.renamed)
-            trip = await self._guarded(planner, trip, partial(self._travel, planner, trip))
-        await self.context.fleet.change(partial(self._finish, trip))
-        said = " ".join(["It is back.", *trip.belongings.notes]) if trip.stored else trip.message
+        if planned_failback.stored is not None:
+            await make_way(self.context, planned_failback.guest, planner.look.home, planned_failback.renamed)
+            planned_failback = await self._guarded(
+                planner, planned_failback, partial(self._travel, planner, planned_failback)
+            )
+        await self.context.fleet.change(partial(self._finish, planned_failback))
+        said = (
+            " ".join(["It is back.", *planned_failback.belongings.notes])
+            if planned_failback.stored
+            else planned_failback.message
+        )
         await self.context.report(Event.GUEST_MOVES, f"guest {self.vmid}: {said}")
-        return trip.belongings.lacks
+        return planned_failback.belongings.lacks
 
     async def use_old(self, spares: Collection[Spare]) -> None:
         context, guest = self.context, next(iter(spares)).guest
@@ -72,12 +78,14 @@ class Homecoming:
         if missing := [one.volume.name for one in spares if not home.has(one.volume.name)]:
             raise ClusterFailed(f"provd has not found {' and '.join(missing)} on {home.node}")
         lines = swapped([one for one in spares if one.volume.name not in home.in_use], stored)
-        trip = _possible(planner.with_restart(Trip(guest=guest, stored=stored, belongings=Belongings(lines))))
+        planned_failback = _possible(
+            planner.with_restart(PlannedFailback(guest=guest, stored=stored, belongings=Belongings(lines)))
+        )
         if not is_recorded:
             await context.fleet.change(
                 lambda it: failback.put(it.db, context.host_id, evolve(guest, is_swap=True))
             )
-        await self._guarded(planner, trip, partial(self._refit, trip))
+        await self._guarded(planner, planned_failback, partial(self._refit, planned_failback))
         await self._look(guest)
         if now := ", ".join(f"{key} is {value.partition(',')[0]}" for key, value in lines):
             await context.report(Event.GUEST_RESTORED, f"guest {self.vmid} has its old data again: {now}")
@@ -99,18 +107,25 @@ class Homecoming:
             lambda db: planner_for(db, context.host_id, look, services.admin, services.protection)
         )
 
-    async def _plan(self) -> tuple[Planner, Trip]:
+    async def _plan(self) -> tuple[Planner, PlannedFailback]:
         planner = await self._look(self._around.record)
-        [trip] = await planner.trips([self._around.record])
-        if trip.placement and not trip.obstacle:
-            trip = evolve(trip, obstacle=await too_old_for(self.context, trip.placement.guest))
-        return planner, _possible(trip)
+        [planned_failback] = await planner.planned_failbacks([self._around.record])
+        if planned_failback.placement and not planned_failback.obstacle:
+            planned_failback = evolve(
+                planned_failback, obstacle=await too_old_for(self.context, planned_failback.placement.guest)
+            )
+        return planner, _possible(planned_failback)
 
-    async def _guarded(self, planner: Planner, trip: Trip, work: Callable[[], Awaitable[Trip]]) -> Trip:
+    async def _guarded(
+        self,
+        planner: Planner,
+        planned_failback: PlannedFailback,
+        work: Callable[[], Awaitable[PlannedFailback]],
+    ) -> PlannedFailback:
         failure: Exception | None = None
         try:
-            await self._around.clear(planner.look, trip)
-            trip = await work()
+            await self._around.clear(planner.look, planned_failback)
+            planned_failback = await work()
         except (ClusterFailed, SshFailed, DeadlinePassed) as exc:
             failure = exc
         if failure is not None:
@@ -118,34 +133,36 @@ class Homecoming:
                 await self._around.put_back()
             raise failure
         await self._around.put_back()
-        if trip.restarts or trip.guest.comes_from:
+        if planned_failback.restarts or planned_failback.guest.comes_from:
             await self._around.wait_for_server(self.vmid, planner.look.home.node)
-        return trip
+        return planned_failback
 
-    async def _travel(self, planner: Planner, trip: Trip) -> Trip:
-        stored, node = trip.stored, planner.look.home.node
+    async def _travel(self, planner: Planner, planned_failback: PlannedFailback) -> PlannedFailback:
+        stored, node = planned_failback.stored, planner.look.home.node
         assert stored is not None
-        if trip.placement is None:
-            return await self._refit(trip)
-        await self._refit(Trip(guest=trip.guest, stored=stored, moves=trip.way.hops))
-        shares = [TemporaryOption(key, "shared", "1", None) for key in sorted(trip.way.shares)]
+        if planned_failback.placement is None:
+            return await self._refit(planned_failback)
+        await self._refit(
+            PlannedFailback(guest=planned_failback.guest, stored=stored, moves=planned_failback.way.hops)
+        )
+        shares = [TemporaryOption(key, "shared", "1", None) for key in sorted(planned_failback.way.shares)]
         await temporary_options.record(self.context, self.vmid, shares)
         await GuestMigration(self.context.services.admin).move(
-            self.context, trip.placement, trip.way.mapped, trip.way.shares
+            self.context, planned_failback.placement, planned_failback.way.mapped, planned_failback.way.shares
         )
-        _, trip = await self._plan()
-        if trip.stored is None or trip.stored.node != node:
+        _, planned_failback = await self._plan()
+        if planned_failback.stored is None or planned_failback.stored.node != node:
             raise ClusterFailed(f"it has not arrived on {node}")
-        return await self._refit(trip)
+        return await self._refit(planned_failback)
 
-    async def _refit(self, trip: Trip) -> Trip:
-        stored, lines = trip.stored, trip.belongings.lines
-        if stored is None or not (lines or trip.moves):
-            return trip
-        keys = ", ".join([*trip.moves, *dict(lines)])
+    async def _refit(self, planned_failback: PlannedFailback) -> PlannedFailback:
+        stored, lines = planned_failback.stored, planned_failback.belongings.lines
+        if stored is None or not (lines or planned_failback.moves):
+            return planned_failback
+        keys = ", ".join([*planned_failback.moves, *dict(lines)])
         await self.context.report(Event.GUEST_MOVES, f"changing {keys} of guest {self.vmid}")
         command = commands.refit_command(
-            stored, lines, trip.belongings.returned, trip.moves, SHUTDOWN_SECONDS
+            stored, lines, planned_failback.belongings.returned, planned_failback.moves, SHUTDOWN_SECONDS
         )
         done = await self._around.run(stored.node, command)
         if done.exit_status == STILL_RUNS:
@@ -156,27 +173,38 @@ class Homecoming:
         has = {*after.config.settings, *dict(after.config.raw)} if after else set()
         if after is None or dict(lines).keys() - has:
             raise ClusterFailed(f"its configuration lacks the change of {keys}")
-        return evolve(trip, stored=after)
+        return evolve(planned_failback, stored=after)
 
-    def _finish(self, trip: Trip, change: Change) -> None:
-        db, host_id, waiting = change.db, self.context.host_id, trip.belongings.waiting
-        used = {one.name for one in trip.stored.config.volumes()} if trip.stored else set()
-        rest = [one for one in trip.guest.volumes if one.name not in used]
+    def _finish(self, planned_failback: PlannedFailback, change: Change) -> None:
+        db, host_id, waiting = change.db, self.context.host_id, planned_failback.belongings.waiting
+        used = (
+            {one.name for one in planned_failback.stored.config.volumes()}
+            if planned_failback.stored
+            else set()
+        )
+        rest = [one for one in planned_failback.guest.volumes if one.name not in used]
         later = tuple(one for one in rest if one.key in dict(waiting))
         failback.release(
-            db, host_id, evolve(trip.guest, volumes=tuple(one for one in rest if one not in later))
+            db,
+            host_id,
+            evolve(planned_failback.guest, volumes=tuple(one for one in rest if one not in later)),
         )
         if waiting:
             failback.put(
                 db,
                 host_id,
-                evolve(trip.guest, left=tuple(waiting), volumes=later, comes_from="", owed=Owed()),
+                evolve(
+                    planned_failback.guest, left=tuple(waiting), volumes=later, comes_from="", owed=Owed()
+                ),
             )
-        if trip.stored is not None and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None:
+        if (
+            planned_failback.stored is not None
+            and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None
+        ):
             unfinished_steps.forget_guest(db, parked_for, self.vmid)
 
 
-def _possible(trip: Trip) -> Trip:
-    if trip.obstacle:
-        raise ClusterFailed(trip.obstacle)
-    return trip
+def _possible(planned_failback: PlannedFailback) -> PlannedFailback:
+    if planned_failback.obstacle:
+        raise ClusterFailed(planned_failback.obstacle)
+    return planned_failback

@@ -16,7 +16,7 @@ from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
 from provd.proxmox.read.probe import ClusterView
-from provd.recovery.failback.execute import Homecoming
+from provd.recovery.failback.execute import GuestFailback
 from provd.recovery.failback.record import chosen
 from provd.recovery.failback.suspend import Surroundings
 from provd.store.database import Db
@@ -71,9 +71,9 @@ async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[
         await Surroundings(context, vmid).put_back()
     await _protect_old_volumes(context, vmid)
     if record is not None and vmid in orders.guests and not record.is_swap:
-        lacks = await Homecoming(context, vmid).bring_home()
+        lacks = await GuestFailback(context, vmid).fail_back()
     if old := [spare for spare in spares() if (spare.guest.at, spare.volume.key) in wanted]:
-        await Homecoming(context, vmid).use_old(old)
+        await GuestFailback(context, vmid).use_old(old)
     with suppress(ClusterFailed, SshFailed):  # The jobs stay listed, and the background job tries again.
         await context.services.replication.resume(vmid)
     return lacks
@@ -157,7 +157,7 @@ RETURN_RESCUED = Step(
     on_cancel=_on_cancel,
 )
 
-HOMECOMING = Definition(
+FAILBACK = Definition(
     phases=[Phase(State.READY, RETURN_RESCUED.title, [RETURN_RESCUED])],
     on_start=_start,
     explain=_explain,

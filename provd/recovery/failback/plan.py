@@ -27,7 +27,7 @@ from provd.recovery.failback.devices import Belongings, belongings
 
 
 @frozen(kw_only=True)
-class Trip:
+class PlannedFailback:
     guest: RescuedGuest
     stored: StoredGuest | None = None
     """None: it was deleted, or belongs to another node."""
@@ -85,35 +85,41 @@ class Planner:
     closed: Mapping[str, str]
     """Why no guest may leave or reach a node now, by the name of its host."""
 
-    async def trips(self, guests: Sequence[RescuedGuest]) -> list[Trip]:
-        trips = {one.vmid: self._trip(self.look.verified(one)) for one in guests}
+    async def planned_failbacks(self, guests: Sequence[RescuedGuest]) -> list[PlannedFailback]:
+        planned_failbacks = {one.vmid: self._plan_guest(self.look.verified(one)) for one in guests}
         moving = [
-            it.stored for it in trips.values() if it.stored and not it.obstacle and not it.is_unrestored
+            it.stored
+            for it in planned_failbacks.values()
+            if it.stored and not it.obstacle and not it.is_unrestored
         ]
         for node in sorted({one.node for one in moving} - {self.look.home.node}):
             there = [one for one in moving if one.node == node]
             try:
                 with trio.fail_after(SETTLE_SECONDS):
                     found = await self.admin.migrations(node, [self._listed(one) for one in there])
-                    trips |= self._placed(await self._with_room(found), trips)
+                    planned_failbacks |= self._placed(await self._with_room(found), planned_failbacks)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
                 why = str(exc).removesuffix(".") or f"{node} does not answer"
-                trips |= {one.vmid: evolve(trips[one.vmid], obstacle=why) for one in there}
-        return [self.with_restart(self._with_moves(one)) for one in trips.values()]
+                planned_failbacks |= {
+                    one.vmid: evolve(planned_failbacks[one.vmid], obstacle=why) for one in there
+                }
+        return [self.with_restart(self._with_moves(one)) for one in planned_failbacks.values()]
 
-    def _trip(self, guest: RescuedGuest) -> Trip:
+    def _plan_guest(self, guest: RescuedGuest) -> PlannedFailback:
         home, stored = self.look.home, self.look.stored(guest)
         if stored is None or not guest.returns:
-            return Trip(guest=guest)
-        trip = Trip(guest=guest, stored=stored, belongings=belongings(guest, stored, home))
+            return PlannedFailback(guest=guest)
+        planned_failback = PlannedFailback(
+            guest=guest, stored=stored, belongings=belongings(guest, stored, home)
+        )
         lock = stored.config.settings.get("lock")
         if stored.node not in self.look.view.online:
             advice = f"start it, or use `provd host rescue {stored.node.lower()}`. {MAY_STAY_OFF}"
-            return evolve(trip, obstacle=f"{stored.node} is offline: {advice}")
+            return evolve(planned_failback, obstacle=f"{stored.node} is offline: {advice}")
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
-            return evolve(trip, obstacle=why)
+            return evolve(planned_failback, obstacle=why)
         if lock != "create":
-            return evolve(trip, obstacle=f"it is locked ({lock})" if lock else "")
+            return evolve(planned_failback, obstacle=f"it is locked ({lock})" if lock else "")
         old = {(one.key, one.name) for one in GuestConfig(guest.settings, False).volumes()}
         own = {one.name for one in guest.volumes if not one.is_newer} | home.in_use
         disks = [one for one in stored.disks if one.storage]
@@ -122,9 +128,10 @@ class Planner:
             and stored.node != home.node
             and all((it.key, it.name) in old and it.name in own and home.has(it.name) for it in disks)
         ):
-            return evolve(trip, is_unrestored=True)
+            return evolve(planned_failback, is_unrestored=True)
         return evolve(
-            trip, obstacle=f"its restore has not ended: see `provd host guests {home.node.lower()}`"
+            planned_failback,
+            obstacle=f"its restore has not ended: see `provd host guests {home.node.lower()}`",
         )
 
     def _listed(self, stored: StoredGuest) -> Guest:
@@ -147,12 +154,19 @@ class Planner:
                 room[node, storage] = await read_room(partial(run_on, self.admin, node), storage)
         return evolve(found, room={**found.room, **room}, inactive=found.inactive.difference(room))
 
-    def _placed(self, found: Migrations, trips: Mapping[int, Trip]) -> dict[int, Trip]:
+    def _placed(
+        self, found: Migrations, planned_failbacks: Mapping[int, PlannedFailback]
+    ) -> dict[int, PlannedFailback]:
         look, each, ways, placed = self.look, [], {}, {}
         for one in found.each:
             vmid = one.guest.vmid
             migration, ways[vmid] = storage_route.routed(
-                one, trips[vmid].guest, look.configs[vmid], look.home, look.view.jobs_of(vmid), found.room
+                one,
+                planned_failbacks[vmid].guest,
+                look.configs[vmid],
+                look.home,
+                look.view.jobs_of(vmid),
+                found.room,
             )
             each.append(migration)
         short = {
@@ -169,40 +183,57 @@ class Planner:
                     ". A thin disk counts with its full size, because a migration can fill it. Enlarge that "
                     f"storage, or free space on it: `provd host volumes {name}` lists old volumes"
                 )
-            kept = self.kept - trips[vmid].guest.taken_along
+            kept = self.kept - planned_failbacks[vmid].guest.taken_along
             renamed, why = storage_route.in_the_way(look.configs[vmid], look.home, ways[vmid], kept)
             placed[vmid] = evolve(
-                trips[vmid], placement=it, way=ways[vmid], renamed=renamed, obstacle=obstacle or why
+                planned_failbacks[vmid],
+                placement=it,
+                way=ways[vmid],
+                renamed=renamed,
+                obstacle=obstacle or why,
             )
         return placed
 
-    def _with_moves(self, trip: Trip) -> Trip:
+    def _with_moves(self, planned_failback: PlannedFailback) -> PlannedFailback:
         """Whoever has brought it home by hand has chosen its storages."""
-        if trip.stored is None or not (trip.placement or trip.guest.comes_from):
-            return trip
-        moves = storage_route.moves(trip.guest, trip.stored, self.look.home, trip.way)
-        if moves and trip.stored.config.has_snapshots:
-            note = f"It has snapshots, so {listed(list(moves))} cannot move to the original storage."
-            return evolve(trip, belongings=evolve(trip.belongings, lacks=[*trip.belongings.lacks, note]))
-        return evolve(trip, moves=moves)
-
-    def with_restart(self, trip: Trip) -> Trip:
-        if trip.stored is None or trip.obstacle or self._listed(trip.stored).status == "stopped":
-            return trip
-        if not (
-            trip.way.hops
-            or trip.moves
-            or trip.belongings.lines
-            or (trip.placement and trip.placement.way is Way.RESTARTS)
+        if planned_failback.stored is None or not (
+            planned_failback.placement or planned_failback.guest.comes_from
         ):
-            return trip
-        clients = self.clients(trip.guest.vmid)
+            return planned_failback
+        moves = storage_route.moves(
+            planned_failback.guest, planned_failback.stored, self.look.home, planned_failback.way
+        )
+        if moves and planned_failback.stored.config.has_snapshots:
+            note = f"It has snapshots, so {listed(list(moves))} cannot move to the original storage."
+            return evolve(
+                planned_failback,
+                belongings=evolve(
+                    planned_failback.belongings, lacks=[*planned_failback.belongings.lacks, note]
+                ),
+            )
+        return evolve(planned_failback, moves=moves)
+
+    def with_restart(self, planned_failback: PlannedFailback) -> PlannedFailback:
+        if (
+            planned_failback.stored is None
+            or planned_failback.obstacle
+            or self._listed(planned_failback.stored).status == "stopped"
+        ):
+            return planned_failback
+        if not (
+            planned_failback.way.hops
+            or planned_failback.moves
+            or planned_failback.belongings.lines
+            or (planned_failback.placement and planned_failback.placement.way is Way.RESTARTS)
+        ):
+            return planned_failback
+        clients = self.clients(planned_failback.guest.vmid)
         if self.own in clients:
             why = (
                 f"provd runs in guest {self.own}, which uses its storage: move the disks of that guest first"
             )
-            return evolve(trip, obstacle=why)
-        return evolve(trip, restarts=True, clients=clients)
+            return evolve(planned_failback, obstacle=why)
+        return evolve(planned_failback, restarts=True, clients=clients)
 
     def clients(self, vmid: int) -> tuple[int, ...]:
         """The running guests that have a volume on it, also through another one. Servers come first."""

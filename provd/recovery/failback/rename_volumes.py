@@ -11,7 +11,7 @@ from provd.domain.recovery.old_volume_names import dated
 from provd.operations.context import Context
 from provd.recovery.failback import storage_route
 from provd.recovery.failback.collect import Look, look_at
-from provd.recovery.failback.devices import Home
+from provd.recovery.failback.devices import HomeNode
 from provd.recovery.failback.record import save_look
 from provd.recovery.failback.suspend import Surroundings
 from provd.store.recovery import failback
@@ -24,7 +24,7 @@ async def saved_look(context: Context, guest: RescuedGuest) -> Look:
     return look
 
 
-async def make_way(context: Context, guest: RescuedGuest, home: Home, volumes: Sequence[str]) -> None:
+async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volumes: Sequence[str]) -> None:
     """Raises `ClusterFailed`, `SshFailed` and `Conflict`."""
     names = {
         it.volume.name: dated(it.volume.name, it.guest.at)

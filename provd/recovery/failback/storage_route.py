@@ -14,7 +14,7 @@ from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.old_volume_names import endangers, is_template, stem
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.recovery.failback.devices import Home
+from provd.recovery.failback.devices import HomeNode
 
 
 @frozen
@@ -31,14 +31,14 @@ class Route:
         return self.mapped.get(start, start)
 
 
-def origins(guest: RescuedGuest, stored: StoredGuest, home: Home) -> dict[str, str]:
+def origins(guest: RescuedGuest, stored: StoredGuest, home: HomeNode) -> dict[str, str]:
     """By key, the original storage of each restored volume, if that storage still works."""
     keys = {one.key for one in stored.disks if one.storage} - dict(guest.left).keys()
     old = GuestConfig(guest.settings, False).volumes() if guest.data_at is not None else ()
     return {one.key: one.storage for one in old if one.key in keys and _takes(home, one.storage, stored)}
 
 
-def moves(guest: RescuedGuest, stored: StoredGuest, home: Home, route: Route) -> dict[str, str]:
+def moves(guest: RescuedGuest, stored: StoredGuest, home: HomeNode, route: Route) -> dict[str, str]:
     """Those of `origins` that the route does not reach."""
     reached = {one.key: route.end_of(one) for one in stored.disks}
     return {key: name for key, name in origins(guest, stored, home).items() if reached[key] != name}
@@ -48,7 +48,7 @@ def routed(
     one: Migration,
     guest: RescuedGuest,
     stored: StoredGuest,
-    home: Home,
+    home: HomeNode,
     jobs: Sequence[ReplicationJob],
     room: Room,
 ) -> tuple[Migration, Route]:
@@ -100,7 +100,7 @@ def unmarked_mounts(guest: RescuedGuest, stored: StoredGuest) -> dict[str, str]:
     return {one.key: one.name for one in mounts if "shared" not in stored.config.options(one.key)}
 
 
-def _how_to_share(one: Migration, stored: StoredGuest, home: Home) -> str:
+def _how_to_share(one: Migration, stored: StoredGuest, home: HomeNode) -> str:
     """A rescue takes the bind mount of a share along, but Proxmox VE only migrates one that is marked."""
     words = []
     for disk in (it for it in stored.disks if stored.kind == "lxc" and not it.storage and not it.shared):
@@ -114,7 +114,9 @@ def _how_to_share(one: Migration, stored: StoredGuest, home: Home) -> str:
     )
 
 
-def in_the_way(stored: StoredGuest, home: Home, route: Route, kept: Collection[str]) -> tuple[list[str], str]:
+def in_the_way(
+    stored: StoredGuest, home: HomeNode, route: Route, kept: Collection[str]
+) -> tuple[list[str], str]:
     """Those of the `kept` volumes that need another name before the migration, and why that is impossible.
 
     Any other one can be the guest's own disk, on a share that is not marked as shared.
@@ -142,20 +144,20 @@ def in_the_way(stored: StoredGuest, home: Home, route: Route, kept: Collection[s
     return sorted(found), ""
 
 
-def not_renamed(volume: str, home: Home, why: str) -> str:
+def not_renamed(volume: str, home: HomeNode, why: str) -> str:
     return (
         f"a failed migration would delete the old {volume}, which provd cannot rename ({why}). "
         f"If you no longer need its data, run `pvesm free {volume}` on {home.node}"
     )
 
 
-def _local(stored: StoredGuest, home: Home) -> Iterator[tuple[StorageDefinition, list[Volume]]]:
+def _local(stored: StoredGuest, home: HomeNode) -> Iterator[tuple[StorageDefinition, list[Volume]]]:
     for storage in (one for one in home.storages.values() if not one.is_shared):
         if volumes := [one for one in stored.config.all_volumes() if one.storage == storage.storage]:
             yield storage, volumes
 
 
-def _takes(home: Home, name: str, stored: StoredGuest) -> bool:
+def _takes(home: HomeNode, name: str, stored: StoredGuest) -> bool:
     is_used = any(one.storage == name for one in stored.disks)
     return name in home.listed and (is_used or takes_disks_of(stored.kind, home.storages[name].content))
 
@@ -178,7 +180,7 @@ def _is_fixed(stored: StoredGuest, volumes: Sequence[Volume]) -> bool:
     return stored.config.has_snapshots or any(one.key.startswith("unused") for one in volumes)
 
 
-def _no_way(stored: StoredGuest, volumes: Sequence[Volume], home: Home) -> str:
+def _no_way(stored: StoredGuest, volumes: Sequence[Volume], home: HomeNode) -> str:
     content = "Container" if stored.kind == "lxc" else "Disk image"
     advice = f"allow the content “{content}” on a storage with enough space on both nodes, such as local"
     if _is_fixed(stored, volumes):

@@ -22,7 +22,7 @@ from provd.proxmox.read.probe import run_on
 from provd.proxmox.ssh.shell import shell
 from provd.recovery.failback import commands
 from provd.recovery.failback.collect import Look
-from provd.recovery.failback.plan import Trip
+from provd.recovery.failback.plan import PlannedFailback
 from provd.store import unfinished_steps
 from provd.store.guests import infrastructure_guests
 from provd.store.recovery import failback
@@ -42,18 +42,22 @@ class Surroundings:
     def record(self) -> RescuedGuest:
         return self.context.fleet.store.read(lambda db: failback.of(db, self.context.host_id))[self.vmid]
 
-    async def clear(self, look: Look, trip: Trip) -> None:
+    async def clear(self, look: Look, planned_failback: PlannedFailback) -> None:
         """HA would stop a guest hard, and drops the storages of a migration."""
-        if not (trip.placement or trip.moves or trip.belongings.lines):
+        if not (planned_failback.placement or planned_failback.moves or planned_failback.belongings.lines):
             return
         admin, node = self.context.services.admin, look.configs[self.vmid].node
-        services = [one for one in map(look.view.service, (self.vmid, *trip.clients)) if one is not None]
+        services = [
+            one for one in map(look.view.service, (self.vmid, *planned_failback.clients)) if one is not None
+        ]
         states = {one.sid: "started" if one.state == "starting" else one.state for one in services}
         if busy := [f"{sid} is in the state {it}" for sid, it in states.items() if it not in _AT_REST]:
             raise ClusterFailed(f"{' and '.join(busy)}: wait for HA, or disable the service there")
-        if trip.placement:
+        if planned_failback.placement:
             await self._prepare_job(look)
-        clients = [look.configs[vmid] for vmid in trip.clients if await self._runs(look.configs[vmid])]
+        clients = [
+            look.configs[vmid] for vmid in planned_failback.clients if await self._runs(look.configs[vmid])
+        ]
         owed = Owed(services=tuple(states.items()), clients=tuple(one.vmid for one in clients))
         comes_from = self.record.comes_from if node == look.home.node else node
         await self._save(evolve(self.record, owed=owed, comes_from=comes_from))

@@ -15,7 +15,7 @@ from provd.domain.text.wording import guest_label, listed
 from provd.recovery.failback import record
 from provd.recovery.failback.collect import Look, look_at
 from provd.recovery.failback.operation import resolved
-from provd.recovery.failback.plan import Planner, Trip
+from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.store import operations
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -112,22 +112,24 @@ async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
     names = {one.volume.name for one in read(lambda db: failback.spares(db, host.id))}
     old = read(lambda db: failback.old_volumes(db, host.id))
     return {
-        "guests": [_guest_view(one) for one in await planner.trips([guests[vmid] for vmid in vmids])],
+        "guests": [
+            _guest_view(one) for one in await planner.planned_failbacks([guests[vmid] for vmid in vmids])
+        ],
         "volumes": [_volume_view(one, planner, is_spare=one.volume.name in names) for one in old],
     }
 
 
-def _guest_view(trip: Trip) -> ReturningGuestView:
+def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
     return {
-        "vmid": trip.guest.vmid,
-        "name": trip.guest.name,
-        "node": trip.stored.node if trip.stored else None,
-        "can_return": not trip.obstacle,
-        "restarts": trip.restarts,
-        "clients": trip.clients,
-        "attaches": trip.belongings.returned,
-        "lacks": trip.belongings.lacks,
-        "message": trip.message,
+        "vmid": planned_failback.guest.vmid,
+        "name": planned_failback.guest.name,
+        "node": planned_failback.stored.node if planned_failback.stored else None,
+        "can_return": not planned_failback.obstacle,
+        "restarts": planned_failback.restarts,
+        "clients": planned_failback.clients,
+        "attaches": planned_failback.belongings.returned,
+        "lacks": planned_failback.belongings.lacks,
+        "message": planned_failback.message,
     }
 
 

@@ -12,7 +12,7 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.recovery.failback import storage_route
 from provd.recovery.failback.collect import Look, _has_disks
-from provd.recovery.failback.devices import Home, belongings, is_same_guest
+from provd.recovery.failback.devices import HomeNode, belongings, is_same_guest
 
 AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
 PHOTOS = ("mp0", f"{OLD},mp=/photos")
@@ -21,7 +21,7 @@ STORAGES = {
     name: StorageDefinition(storage=name, type=kind, content="rootdir,images", shared=kind == "nfs")
     for name, kind in TYPES.items()
 }
-HOME = Home(node="pve3", storages=STORAGES, listed={"lvm": {OLD: 1}})
+HOME = HomeNode(node="pve3", storages=STORAGES, listed={"lvm": {OLD: 1}})
 
 
 def stored(node="pve1", **settings):
