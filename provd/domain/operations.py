@@ -12,7 +12,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.guest_orders import GuestOrders
 from provd.domain.guests.guest_progress import GuestProgress
 from provd.domain.hosts import HostId, OperationId, StaticAddress
@@ -259,7 +259,7 @@ class Safeguards:
     """No guest may be lost, except those in `given_up`. False: the operator has given them all up."""
     given_up: frozenset[int] = frozenset()
     """The guests that the overridden checks have named."""
-    sit_out: SitOut | None = None
+    sit_out: FinalBackupPlan | None = None
     """The guests that stay on the node, and need a verified backup first."""
     overridden: tuple[str, ...] = ()
     """The names of the checks that need not pass again."""

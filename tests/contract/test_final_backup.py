@@ -10,7 +10,7 @@ from provd.cluster.guests.restore import restore
 from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.guests.transfer_progress import BACKUP_PROBE, read_progress
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.proxmox.read.backups import read_backups, read_content
 from provd.proxmox.read.guests import is_running
 
@@ -56,7 +56,7 @@ async def test_a_protected_container_with_a_bind_mount_comes_back_whole(pve, scr
         f"--rootfs {pve.pool}:1 --mp0 {films},mp=/films --mp1 {pve.pool}:1,mp=/srv "
         f"--mp2 {pve.pool}:1,mp=/opt,backup=1 --protection 1"
     )
-    sitter = Sitter(vmid=scratch.vmid, kind="lxc", ran=True)
+    backed_up_guest = BackedUpGuest(vmid=scratch.vmid, kind="lxc", ran=True)
 
     await through_a_backup(pve, scratch, {"rootfs", "mp1"})
 
@@ -64,12 +64,12 @@ async def test_a_protected_container_with_a_bind_mount_comes_back_whole(pve, scr
     assert guest.config.settings["mp0"] == f"{films},mp=/films"
     assert await node.output(f"cat {ROOT}{films}/marker") == "film"
     earlier = await commands.read_last_start(node.run, guest)
-    assert await commands.resume(node.run, [sitter], starts=True) == {}
+    assert await commands.resume(node.run, [backed_up_guest], starts=True) == {}
     assert await commands.read_last_start(node.run, guest) not in ("", earlier)
     with pytest.raises(ClusterFailed, match="started again"):
         await commands.back_up(node.run, guest, {"rootfs"}, pve.shared, "second")
-    await commands.shut_down(node.run, sitter)
-    assert await commands.resume(node.run, [evolve(sitter, ran=False)], starts=True) == {}
+    await commands.shut_down(node.run, backed_up_guest)
+    assert await commands.resume(node.run, [evolve(backed_up_guest, ran=False)], starts=True) == {}
     assert not await is_running(node.run, "lxc", scratch.vmid)
 
 

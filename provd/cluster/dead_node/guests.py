@@ -21,7 +21,7 @@ from provd.cluster.dead_node.missing_paths import missing_paths
 from provd.cluster.dead_node.query import Inquiry
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.guests.recovery_options import (
     GONE,
@@ -51,16 +51,16 @@ async def read_fates(
     others: Collection[int] = (),
     *,
     dead: DeadNode | None = None,
-    sitters: Mapping[int, Sitter] = MappingProxyType({}),
+    backed_up_guests: Mapping[int, BackedUpGuest] = MappingProxyType({}),
 ) -> Sequence[GuestFate]:
     """Of the guests on `node`, and of the `others` wherever they are. Raises `ClusterFailed`."""
     guests, reader = await FateReader.open(run_on, view, node, others, dead=dead)
 
     async def fate(guest: StoredGuest) -> GuestFate:
         """Another backup only counts if the final one is known to be of no use."""
-        if (sitter := sitters.get(guest.vmid)) is not None and sitter.backup:
-            found = await reader.fate(guest, sitter.backup)
-            if found.guest.backup or sitter.backup.partition(":")[0] in found.guest.unsearched:
+        if (backed_up_guest := backed_up_guests.get(guest.vmid)) is not None and backed_up_guest.backup:
+            found = await reader.fate(guest, backed_up_guest.backup)
+            if found.guest.backup or backed_up_guest.backup.partition(":")[0] in found.guest.unsearched:
                 return found
         return await reader.fate(guest)
 

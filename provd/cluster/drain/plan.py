@@ -110,20 +110,20 @@ def _last_choice(stop_request: StopRequest, facts: StopFacts) -> frozenset[str]:
 
 def _is_chosen(places: Places, guest: Guest) -> bool:
     """A guest that is not back from an earlier attempt may have no disks to migrate."""
-    if (sitters := places.stop_request.sitters) is not None:
-        return guest.vmid in sitters
-    return guest.vmid in places.facts.away.sitting_out and _can_sit_out(places, guest)
+    if (backed_up_guests := places.stop_request.backed_up_guests) is not None:
+        return guest.vmid in backed_up_guests
+    return guest.vmid in places.facts.away.sitting_out and _can_get_final_backup(places, guest)
 
 
-def _can_sit_out(places: Places, guest: Guest) -> bool:
+def _can_get_final_backup(places: Places, guest: Guest) -> bool:
     """Whether provd knows where its data is, and can have it backed up."""
     return isinstance(places.facts.view, NodeView) and guest.vmid in places.configs and bool(places.storages)
 
 
 def _may_shut_down(places: Places, guest: Guest) -> bool:
     """A paused guest does not react to that."""
-    if places.stop_request.sitters is None:
-        return _can_sit_out(places, guest)
+    if places.stop_request.backed_up_guests is None:
+        return _can_get_final_backup(places, guest)
     return places.stop_request.shuts_down and guest.status == "running"
 
 

@@ -14,7 +14,7 @@ from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import BACKUP_PROBE
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
-from provd.domain.guests.final_backup import SitOut, Sitter, backups_that_stay
+from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan, backups_that_stay
 from provd.domain.hosts import OperationId
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step, Undo
@@ -29,12 +29,12 @@ def is_planned(it: Situation) -> bool:
     return it.options.safeguards.sit_out is not None
 
 
-def recorded(context: Context) -> Mapping[int, Sitter]:
+def recorded(context: Context) -> Mapping[int, BackedUpGuest]:
     return context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
 
 
-def _plan(context: Context) -> SitOut:
-    return context.safeguards.sit_out or SitOut()
+def _plan(context: Context) -> FinalBackupPlan:
+    return context.safeguards.sit_out or FinalBackupPlan()
 
 
 async def _set_aside(context: Context) -> str:
@@ -57,7 +57,7 @@ async def _back_up_all(context: Context) -> str:
     return ", ".join(one.backup for one in recorded(context).values() if one.backup) or "none needs a backup"
 
 
-def _continued(context: Context, planned: Sitter) -> Sitter:
+def _continued(context: Context, planned: BackedUpGuest) -> BackedUpGuest:
     """After a failed installation, its earlier backup is all that is left of it."""
     if (old := recorded(context).get(planned.vmid)) is None:
         return evolve(planned, since=context.run_name)
@@ -71,33 +71,39 @@ def _continued(context: Context, planned: Sitter) -> Sitter:
     )
 
 
-async def _back_up(context: Context, sitter: Sitter) -> None:
+async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     plan = _plan(context)
-    runs = await remains.is_running(context.ask, sitter.kind, sitter.vmid)
-    await _save(context, sitter := evolve(sitter, ran=True, backup="") if runs else sitter)
+    runs = await remains.is_running(context.ask, backed_up_guest.kind, backed_up_guest.vmid)
+    await _save(
+        context, backed_up_guest := evolve(backed_up_guest, ran=True, backup="") if runs else backed_up_guest
+    )
     if runs:
-        await context.report(Event.GUEST_STAYS, f"guest {sitter.label} shuts down until its node is back")
-    await commands.shut_down(context.run, sitter)
-    await temporary_options.undo(context.fleet, context.services.admin, sitter.vmid)
-    guest = await _as_checked(context, sitter)
-    if not sitter.erased:
+        await context.report(
+            Event.GUEST_STAYS, f"guest {backed_up_guest.label} shuts down until its node is back"
+        )
+    await commands.shut_down(context.run, backed_up_guest)
+    await temporary_options.undo(context.fleet, context.services.admin, backed_up_guest.vmid)
+    guest = await _as_checked(context, backed_up_guest)
+    if not backed_up_guest.erased:
         return
     last_start = await commands.read_last_start(context.ask, guest)
     if (
-        sitter.backup
-        and last_start in ("", sitter.last_start)
-        and not await _can_renew(context, sitter, guest)
+        backed_up_guest.backup
+        and last_start in ("", backed_up_guest.last_start)
+        and not await _can_renew(context, backed_up_guest, guest)
     ):
         return
-    await _save(context, evolve(sitter, backup=""))
-    await context.report(Event.OPERATION_WAITS, f"backing up guest {sitter.label} to {plan.storage}")
+    await _save(context, evolve(backed_up_guest, backup=""))
+    await context.report(Event.OPERATION_WAITS, f"backing up guest {backed_up_guest.label} to {plan.storage}")
     attempt = sha256(f"{context.run_name} {last_start}".encode()).hexdigest()[:16]
-    await temporary_options.record(context, guest.vmid, commands.options_for(guest, sitter.erased))
-    async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of guest {sitter.label}"):
-        volume = await commands.back_up(context.run, guest, sitter.erased, plan.storage, attempt)
+    await temporary_options.record(context, guest.vmid, commands.options_for(guest, backed_up_guest.erased))
+    async with reporting_stall(
+        context, context.ask, BACKUP_PROBE, f"the backup of guest {backed_up_guest.label}"
+    ):
+        volume = await commands.back_up(context.run, guest, backed_up_guest.erased, plan.storage, attempt)
     await temporary_options.undo(context.fleet, context.services.admin, guest.vmid)
     await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
-    await commands.require_complete(_reader(context), guest, sitter.erased, volume)
+    await commands.require_complete(_reader(context), guest, backed_up_guest.erased, volume)
     await commands.read_through(_reader(context), volume)
     try:
         await commands.protect(context.ask, context.node, volume)
@@ -105,24 +111,26 @@ async def _back_up(context: Context, sitter: Sitter) -> None:
         await context.report(
             Event.GUEST_STAYS, f"{volume} is not protected from pruning: {exc}", Level.WARNING
         )
-    await _save(context, evolve(sitter, backup=volume, backed_up_in=context.run_name, last_start=last_start))
+    await _save(
+        context, evolve(backed_up_guest, backup=volume, backed_up_in=context.run_name, last_start=last_start)
+    )
 
 
-async def _can_renew(context: Context, sitter: Sitter, guest: StoredGuest) -> bool:
+async def _can_renew(context: Context, backed_up_guest: BackedUpGuest, guest: StoredGuest) -> bool:
     """Since an earlier operation, its volumes can have changed without a start that the node still lists."""
-    if sitter.backed_up_in == context.run_name:
+    if backed_up_guest.backed_up_in == context.run_name:
         return False
-    erased = [one for one in guest.disks if one.key in sitter.erased]
-    return all([one.name in await _volumes(context, sitter, one.storage) for one in erased])
+    erased = [one for one in guest.disks if one.key in backed_up_guest.erased]
+    return all([one.name in await _volumes(context, backed_up_guest, one.storage) for one in erased])
 
 
-async def _volumes(context: Context, sitter: Sitter, storage: str) -> frozenset[str]:
+async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: str) -> frozenset[str]:
     """A failed installation can lack the whole storage. Any other failure says nothing about its volumes."""
     try:
         return await remains.read_volumes(context.ask, storage)
     except ClusterFailed as exc:
         failure = exc
-    first = OperationId(int((sitter.backed_up_in or sitter.since).partition("-")[0]))
+    first = OperationId(int((backed_up_guest.backed_up_in or backed_up_guest.since).partition("-")[0]))
     if context.fleet.store.read(lambda db: operations.has_installed_since(db, context.host_id, first)):
         try:
             await resources.read_room(context.ask, storage)
@@ -135,15 +143,15 @@ def _reader(context: Context) -> Run:
     return partial(run_on_node, context, _plan(context).reader)
 
 
-async def _save(context: Context, sitter: Sitter) -> None:
-    await context.fleet.change(lambda change: final_backup.put(change.db, context.host_id, sitter))
+async def _save(context: Context, backed_up_guest: BackedUpGuest) -> None:
+    await context.fleet.change(lambda change: final_backup.put(change.db, context.host_id, backed_up_guest))
 
 
-async def _as_checked(context: Context, sitter: Sitter) -> StoredGuest:
-    found = await remains.read_guests(context.ask, "", [sitter.vmid])
+async def _as_checked(context: Context, backed_up_guest: BackedUpGuest) -> StoredGuest:
+    found = await remains.read_guests(context.ask, "", [backed_up_guest.vmid])
     if [one.node for one in found] != [context.node]:
         raise ClusterFailed(f"it is no longer on {context.node}")
-    if changed := sorted({*found[0].config.belongings} ^ {*sitter.uses}):
+    if changed := sorted({*found[0].config.belongings} ^ {*backed_up_guest.uses}):
         raise ClusterFailed(f"this has changed since the checks: {', '.join(changed)}")
     return found[0]
 
@@ -168,9 +176,9 @@ async def look_again(context: Context, *, opens_backups: bool = True) -> None:
             raise _stays(context, one, exc) from exc
 
 
-def _stays(context: Context, sitter: Sitter, exc: Exception) -> CannotInstall:
+def _stays(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> CannotInstall:
     return CannotInstall(
-        f"Nothing was erased, and {context.node} stays in the cluster. Guest {sitter.label}: {exc}",
+        f"Nothing was erased, and {context.node} stays in the cluster. Guest {backed_up_guest.label}: {exc}",
         advice=["Remove the cause, or choose another storage for the backups. Then start again."],
     )
 

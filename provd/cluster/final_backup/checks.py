@@ -20,7 +20,7 @@ _OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
 
 
 def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    if stop_request.sitters is None and _is_unread(stop_request, facts):
+    if stop_request.backed_up_guests is None and _is_unread(stop_request, facts):
         message = f"provd could not read all guests of {facts.name}, so it cannot back them up."
         advice = "Make sure that it runs, and that provd can log in to it: `provd cluster check`."
         return impossible(NAME, message, advice=advice)

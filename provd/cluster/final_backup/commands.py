@@ -10,7 +10,7 @@ from attrs import frozen
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.api.responses import parse, rows
 from provd.proxmox.read import backups
@@ -64,7 +64,7 @@ async def _get(run: Run, path: str, *options: str) -> object:
         raise ClusterFailed(f"the response of {path} is not valid") from exc
 
 
-async def shut_down(run: Run, guest: Sitter) -> None:
+async def shut_down(run: Run, guest: BackedUpGuest) -> None:
     """It also waits for the backup of an earlier attempt."""
     await output_of(run, shell(_SCRIPT, "stop", guest.program, str(guest.vmid), f"{SHUTDOWN_SECONDS:.0f}"))
 
@@ -144,7 +144,7 @@ async def protect(run: Run, node: str, volume: str) -> None:
     await output_of(run, shell(_PROTECT, node, volume))
 
 
-async def resume(run: Run, guests: Iterable[Sitter], *, starts: bool) -> Mapping[int, str]:
+async def resume(run: Run, guests: Iterable[BackedUpGuest], *, starts: bool) -> Mapping[int, str]:
     """End a running backup, and undo what it has changed. Returns why a guest is not as before."""
     words = (word for one in guests for word in (one.program, str(one.vmid), str(int(starts and one.ran))))
     said = await output_of(run, shell(_SCRIPT, "resume", *words))

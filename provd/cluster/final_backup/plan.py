@@ -11,7 +11,7 @@ from provd.cluster.drain.plan import GuestPlan, plan_guests
 from provd.cluster.ok_to_stop.data_locations import Places, Use
 from provd.cluster.ok_to_stop.facts import StopFacts, StopRequest
 from provd.domain.cluster.cluster import Guest, Storage
-from provd.domain.guests.final_backup import SitOut, Sitter
+from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Role
 from provd.proxmox.read.guest_config import Volume
 
@@ -78,9 +78,9 @@ class BackupPlan:
         others = (one for one in facts.targets if is_shared and (not storage.nodes or one in storage.nodes))
         return next(others, facts.member.name)
 
-    def decided(self) -> SitOut:
-        sitters = tuple(
-            Sitter(
+    def decided(self) -> FinalBackupPlan:
+        backed_up_guests = tuple(
+            BackedUpGuest(
                 vmid=one.vmid,
                 kind=one.kind,
                 name=one.name,
@@ -91,7 +91,9 @@ class BackupPlan:
             for one in sorted(self.guests.sitting_out, key=self._start_rank, reverse=True)
         )
         storage = self.storage if self.storage in self.choices else ""
-        return SitOut(storage=storage, reader=storage and self.reader(storage), guests=sitters)
+        return FinalBackupPlan(
+            storage=storage, reader=storage and self.reader(storage), guests=backed_up_guests
+        )
 
     def _start_rank(self, guest: Guest) -> tuple[int, float, int]:
         roles = (list(Role).index(one.role) for one in self.places.present_servers.of_guest(guest.vmid))

@@ -92,7 +92,7 @@ class Places:
     def questions(self, guests: Collection[Guest]) -> list[str]:
         """The paths that a node is asked for, to place all that these guests use."""
         # Their file server may be off by now, and the last look compares their configurations instead.
-        off = self.stop_request.sitters or () if self.stop_request.is_due else ()
+        off = self.stop_request.backed_up_guests or () if self.stop_request.is_due else ()
         configs = [
             self.configs[one.vmid] for one in guests if one.vmid in self.configs and one.vmid not in off
         ]
@@ -104,7 +104,7 @@ class Places:
         """The names and exports that the node itself is asked for."""
         served = [one for one in self.storages.values() if one.server]
         names = {f"host:{one.server}" for one in served if not literal(one.server)}
-        if self.stop_request.sit_out is not None and self.stop_request.sitters is None:
+        if self.stop_request.sit_out is not None and self.stop_request.backed_up_guests is None:
             names |= {one.path_of(backups_in(one.id)) for one in self.backup_storages if one.is_directory}
         return sorted((names | {one.export for one in served}) - {""})
 

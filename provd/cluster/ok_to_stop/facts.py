@@ -13,7 +13,7 @@ from provd.domain.baremetal.identity import Identity
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.disks.contents import Content
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Servers, Service
 from provd.domain.guests.migration import NO_GUESTS, Migrations
 from provd.domain.operations import Guests
@@ -44,7 +44,7 @@ class StopRequest:
     """What provd does with its guests first."""
     shuts_down: bool = False
     """Running guests that cannot move are shut down, and start again after the restart."""
-    sit_out: SitOut | None = None
+    sit_out: FinalBackupPlan | None = None
     """Guests that do not move are shut down, and their erased volumes come back from a backup."""
     is_updated: bool = False
     """It comes back with the newest packages."""
@@ -68,7 +68,7 @@ class StopRequest:
         return self.purpose in (Purpose.REBUILD, Purpose.REMOVAL)
 
     @property
-    def sitters(self) -> frozenset[int] | None:
+    def backed_up_guests(self) -> frozenset[int] | None:
         """The guests that sit out. None: the plan may still choose them."""
         guests = self.sit_out.guests if self.sit_out is not None else ()
         return None if guests is None else frozenset(one.vmid for one in guests)

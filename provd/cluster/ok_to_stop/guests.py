@@ -10,7 +10,7 @@ from provd.cluster.ok_to_stop.data_locations import Places
 from provd.cluster.ok_to_stop.facts import Purpose, StopFacts, StopRequest
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import counted, listed
@@ -72,7 +72,7 @@ def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
     if stop_request.purpose is not Purpose.REBUILD or (stop_request.guests is Guests.STAY and facts.targets):
         return ()
     moving = Guests.chosen(move=stop_request.guests is not Guests.STAY, restart=True)
-    return plan_guests(evolve(stop_request, guests=moving, sit_out=SitOut()), facts).sitting_out
+    return plan_guests(evolve(stop_request, guests=moving, sit_out=FinalBackupPlan()), facts).sitting_out
 
 
 def shut_down_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:

@@ -15,7 +15,7 @@ from provd.domain.text.wording import guest_label
 
 
 @frozen(kw_only=True)
-class Sitter:
+class BackedUpGuest:
     vmid: int
     kind: str
     name: str = ""
@@ -51,7 +51,7 @@ class Sitter:
         return GuestOrder(vmid=self.vmid, action=GuestAction.START) if self.ran else None
 
 
-def backups_that_stay(guests: Iterable[Sitter]) -> str:
+def backups_that_stay(guests: Iterable[BackedUpGuest]) -> str:
     """For guests that are back. No job prunes a protected backup. Empty: they have none."""
     kept = ", ".join(one.backup for one in guests if one.backup)
     return kept and (
@@ -61,18 +61,18 @@ def backups_that_stay(guests: Iterable[Sitter]) -> str:
 
 
 @frozen(kw_only=True)
-class SitOut:
+class FinalBackupPlan:
     """The owner's consent, and what the checks have made of it."""
 
     storage: str = ""
     """Empty: provd chooses one, or needs none."""
     reader: str = ""
     """The node that verifies the backups."""
-    guests: tuple[Sitter, ...] | None = None
+    guests: tuple[BackedUpGuest, ...] | None = None
     """In the order in which they stop. None: the operation has not started."""
 
     @classmethod
-    def asked(cls, storage: str, *, is_allowed: bool) -> "SitOut | None":
+    def asked(cls, storage: str, *, is_allowed: bool) -> "FinalBackupPlan | None":
         """From a request. Raises `Invalid`."""
         if storage and not is_allowed:
             raise Invalid("it needs back_up_guests (--back-up-guests)", "backup_storage")

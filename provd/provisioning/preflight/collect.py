@@ -21,7 +21,7 @@ from provd.domain.baremetal.processors import Processor
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import Host, HostId
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.restore import Restore
@@ -117,7 +117,7 @@ class Preflight:
         *,
         drain: bool | None = None,
         restart_guests: bool = False,
-        sit_out: SitOut | None = None,
+        sit_out: FinalBackupPlan | None = None,
         keep_entry: bool = False,
         is_move: bool = False,
         new_cluster: str = "",

@@ -21,7 +21,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Invalid
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.hosts import Host, IPAddress, StaticAddress
 from provd.domain.operations import Guests
@@ -195,7 +195,7 @@ class Facts(StopFacts):
     is_move: bool = False
     """The node gets a new disk or machine, and keeps its system until then."""
     drain: bool
-    sit_out: SitOut | None = None
+    sit_out: FinalBackupPlan | None = None
     restart_guests: bool = False
     """Guests that cannot migrate live may restart to move to another member."""
     keep_entry: bool = False

@@ -12,7 +12,7 @@ from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import HostId
 from provd.domain.operations import (
     LONGEST_TEST_MINUTES,
@@ -105,7 +105,7 @@ class RebuildStarter:
             request.cluster_password,
             drain=request.drain,
             restart_guests=request.restart_guests,
-            sit_out=SitOut.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            sit_out=FinalBackupPlan.asked(request.backup_storage, is_allowed=request.back_up_guests),
             keep_entry=request.keep_entry,
             disks=request.disks,
             restore=request.restore,

@@ -3,7 +3,7 @@
 from attrs import evolve, frozen
 
 from provd.domain.cluster.untested import Untested
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.provisioning.restore import Restore
@@ -41,7 +41,7 @@ class MoveStarter:
             host_id,
             drain=True,
             restart_guests=request.restart_guests,
-            sit_out=SitOut.asked(request.backup_storage, is_allowed=request.back_up_guests),
+            sit_out=FinalBackupPlan.asked(request.backup_storage, is_allowed=request.back_up_guests),
             restore=Restore.EVERYTHING,
             is_move=True,
         )

@@ -65,7 +65,7 @@ def move(facts: ReplacementFacts) -> Check | None:
     name, system = facts.name, [one for one in facts.old_disks if one.system]
     if any(is_called(one, named) for one in system for named in facts.request.disks):
         return impossible("move", "A move never erases the old system disk.", advice="Name the new disk.")
-    if facts.move.has_run_again and facts.sitters:
+    if facts.move.has_run_again and facts.backed_up_guests:
         message = f"{name} has run since its guests were backed up, so they may have newer data."
         return blocked("move", message, advice=prepare_again(name))
     message = f"This completes the move of {name}. Once it has started, you cannot go back to the old disk."
@@ -402,7 +402,7 @@ def data_disks(facts: ReplacementFacts) -> Check | None:
             "destroy more of it. Otherwise override this check.",
         )
     if missing := missing_disks(data, facts.old_disks, facts.new_disks):
-        if facts.sitters:
+        if facts.backed_up_guests:
             return blocked(
                 "data disks",
                 f"The machine lacks {listed([one.detailed for one in missing])}. The guests that wait for "

@@ -60,7 +60,9 @@ class ReplacementReader:
             return found
         seen = self.old_system.store.read(forecast.everyone).values()
         fates = [
-            fate if fate.guest.vmid in found.sitters else with_last_forecast(fate, seen, found.newcomer.at)
+            fate
+            if fate.guest.vmid in found.backed_up_guests
+            else with_last_forecast(fate, seen, found.newcomer.at)
             for fate in found.guests
         ]
         return evolve(found, guests=fates)
@@ -73,7 +75,7 @@ class ReplacementReader:
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
             fates = await read_fates(
-                run, view, found.node, former, dead=_old_node(found), sitters=found.sitters
+                run, view, found.node, former, dead=_old_node(found), backed_up_guests=found.backed_up_guests
             )
             return evolve(found, guests=fates)
         except ClusterFailed as exc:
@@ -136,7 +138,7 @@ class ReplacementReader:
         found = ReplacementFacts(
             request=request,
             move=move,
-            sitters=read(lambda db: final_backup.of(db, host_id)),
+            backed_up_guests=read(lambda db: final_backup.of(db, host_id)),
             host=host,
             survey=facts.survey,
             newcomer=newcomer,

@@ -18,7 +18,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
 from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import GuestFate
 from provd.domain.hosts import Host, Mac
@@ -109,7 +109,7 @@ class ReplacementFacts:
     servers: Servers = Factory(Servers)
     """As provd has recorded them."""
     rescued: Mapping[int, RescuedGuest] = Factory(dict)
-    sitters: Mapping[int, Sitter] = Factory(dict)
+    backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
     """provd has shut these guests down, and brings them back unasked."""
     move: Move | None = None
     """provd has switched the node off for this replacement."""
@@ -150,7 +150,7 @@ class ReplacementFacts:
         return GuestOutlook(
             fates=() if isinstance(self.guests, str) else self.guests,
             record=self.servers,
-            sitters=self.sitters,
+            backed_up_guests=self.backed_up_guests,
             chosen=self.request.restore_guests,
             starts_chosen=self.request.start_restored,
             is_last_node=self.last_node is not None,

@@ -70,7 +70,7 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
             return not found.guest.has_moved
         return found.guest.backup is None and final.partition(":")[0] in shared
 
-    saved = {one.vmid for one in facts.sitters.values() if one.erased}
+    saved = {one.vmid for one in facts.backed_up_guests.values() if one.erased}
     if not (names := [_label(one) for one in plan.fates if one.guest.vmid in saved and lacks_it(one)]):
         return None
     return blocked(

@@ -5,7 +5,7 @@ from functools import cached_property
 
 from attrs import Factory, frozen
 
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Proof, Role, Servers
 from provd.domain.guests.recovery_options import GONE, Fate, GuestFate, Place
 
@@ -15,7 +15,7 @@ class GuestOutlook:
     fates: Sequence[GuestFate]
     record: Servers
     chosen: Collection[int] = ()
-    sitters: Mapping[int, Sitter] = Factory(dict)
+    backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
     starts_chosen: bool = False
     is_last_node: bool = False
 
@@ -41,15 +41,19 @@ class GuestOutlook:
 
     def final_backup(self, found: GuestFate) -> str:
         """Empty: the guest does not sit out with one, or that is gone."""
-        sitter = self.sitters.get(found.guest.vmid)
+        backed_up_guest = self.backed_up_guests.get(found.guest.vmid)
         may_exist = found.guest.is_backup_chosen or self.is_last_node
-        return sitter.backup if sitter is not None and may_exist and not found.guest.has_moved else ""
+        return (
+            backed_up_guest.backup
+            if backed_up_guest is not None and may_exist and not found.guest.has_moved
+            else ""
+        )
 
     def keeps_its_disks(self, found: GuestFate) -> bool:
         """It sits out without an erased volume, or the servers of its disks sit out."""
         guest = found.guest
         needed = {one.vmid for one in guest.disks_wait_for} or {guest.vmid}
-        return has_its_disks(found) and needed <= self.sitters.keys()
+        return has_its_disks(found) and needed <= self.backed_up_guests.keys()
 
     def restores(self, found: GuestFate) -> bool:
         return found.guest.vmid in self.chosen and self._has_source(found, self.starts)
@@ -57,7 +61,7 @@ class GuestOutlook:
     def _is_dead_server(self, found: GuestFate) -> bool:
         """A guest that was off can be an old copy of a router, and must not start unasked."""
         guest, seen = found.guest, self.record.candidates.get(found.guest.vmid)
-        if not guest.serves or guest.has_moved or guest.vmid in self.sitters:
+        if not guest.serves or guest.has_moved or guest.vmid in self.backed_up_guests:
             return False
         has_served = not seen.is_off if seen else any(one.proof is not Proof.NAME for one in guest.serves)
         return has_served or (self.starts_chosen and guest.vmid in self.chosen)

@@ -134,7 +134,7 @@ def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
             raise Invalid(f"provd does not restore guest {vmid}. {guest.message}", "restore_guests")
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
         # that has sat out would get its final backup, even if that is gone.
-        is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.sitters)
+        is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.backed_up_guests)
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
         shown = ShownBackup(it.volume, int(it.at.timestamp())) if (it := guest.backup) else None
         found.append(GuestRestore(vmid=vmid, backup=backup, shown=shown, start=facts.request.start_restored))

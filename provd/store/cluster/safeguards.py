@@ -3,7 +3,7 @@
 import json
 from collections.abc import Iterable
 
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Safeguards
 from provd.store.baremetal import hardware
@@ -41,7 +41,9 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
         no_guests=bool(row["no_guests"]),
         overridden=tuple(row["overridden"].split()),
         given_up=frozenset(map(int, row["given_up"].split())),
-        sit_out=hardware.PARSER.structure(json.loads(row["sit_out"]), SitOut) if row["sit_out"] else None,
+        sit_out=hardware.PARSER.structure(json.loads(row["sit_out"]), FinalBackupPlan)
+        if row["sit_out"]
+        else None,
         unread=tuple(row["unread"].split()) if row["unread"] is not None else None,
         stayed=frozenset(map(int, row["stayed"].split())) if row["stayed"] is not None else None,
     )

@@ -6,17 +6,17 @@ from collections.abc import Iterable
 from attrs import evolve
 
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.hosts import HostId
 from provd.store import operations, unfinished_steps
 from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
 
 
-def of(db: Db, host_id: HostId) -> dict[int, Sitter]:
+def of(db: Db, host_id: HostId) -> dict[int, BackedUpGuest]:
     """In the order in which they start."""
     rows = db.execute("SELECT vmid, record FROM sitters WHERE host_id = ? ORDER BY rowid DESC", (host_id,))
-    return {row["vmid"]: PARSER.structure(json.loads(row["record"]), Sitter) for row in rows}
+    return {row["vmid"]: PARSER.structure(json.loads(row["record"]), BackedUpGuest) for row in rows}
 
 
 def vmids(db: Db) -> frozenset[int]:
@@ -24,9 +24,9 @@ def vmids(db: Db) -> frozenset[int]:
     return frozenset(row["vmid"] for row in db.execute("SELECT vmid FROM sitters"))
 
 
-def put(db: Db, host_id: HostId, sitter: Sitter) -> None:
+def put(db: Db, host_id: HostId, backed_up_guest: BackedUpGuest) -> None:
     query = "INSERT INTO sitters VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET record = excluded.record"
-    db.execute(query, (host_id, sitter.vmid, to_json(sitter)))
+    db.execute(query, (host_id, backed_up_guest.vmid, to_json(backed_up_guest)))
     _describe(db, host_id)
 
 

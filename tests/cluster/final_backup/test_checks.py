@@ -11,14 +11,14 @@ from provd.cluster.ok_to_stop.facts import BackupRules
 from provd.cluster.ok_to_stop.unavailable import Away
 from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.untested import Untested
-from provd.domain.guests.final_backup import SitOut
+from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.operations import Guests
 from provd.provisioning.preflight.checks.installation import boot_evidence
 from provd.provisioning.preflight.checks.workload import own_guest
 from provisioning.preflight.test_checks import GOOD, cluster
 
 read = test_data_locations.read
-CONSENT = evolve(REBUILD, sit_out=SitOut())
+CONSENT = evolve(REBUILD, sit_out=FinalBackupPlan())
 ROOTFS = "rootfs: local-lvm:vm-100-disk-0,size=8G"
 FILMS = guest(100, ROOTFS, "mp0: /tank/photos,mp=/a", "mp1: local-lvm:b", "mp2: tank:c,backup=1", kind="lxc")
 FILES = guest(160, disk("local", 160), f"net0: virtio={MAC}")
@@ -68,9 +68,9 @@ async def test_only_a_storage_that_outlives_the_system_and_the_guests_is_fit(tie
             == "data"
         )
     for name in (*unfit, "typo"):
-        check = found(evolve(REBUILD, sit_out=SitOut(storage=name)), facts, NAME)
+        check = found(evolve(REBUILD, sit_out=FinalBackupPlan(storage=name)), facts, NAME)
         assert (check.final, "`--backup-storage nas`" in check.advice) == (True, True)
-    assert not blocked(evolve(REBUILD, sit_out=SitOut(storage="nas")), facts)
+    assert not blocked(evolve(REBUILD, sit_out=FinalBackupPlan(storage="nas")), facts)
 
 
 async def test_the_only_node_verifies_its_backups_itself(tied):
@@ -114,7 +114,7 @@ async def test_no_override_lets_a_doubtful_backup_pass(tied):
 async def test_provd_does_not_sit_out_and_the_router_needs_the_owners_word(tied):
     seen = await tied(guest(100, name="opnsense"))
     same = {key: getattr(seen, key) for key in ("survey", "configs", "views", "migrations")}
-    facts = evolve(GOOD, sit_out=SitOut(), drain=True, **same)
+    facts = evolve(GOOD, sit_out=FinalBackupPlan(), drain=True, **same)
     assert own_guest(evolve(facts, own_guest="provd runs in guest 100", own_vmid=100)).final
     assert boot_evidence(facts).blocks
     assert not boot_evidence(evolve(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks

@@ -6,7 +6,7 @@ from attrs import evolve
 from cluster.dead_node import test_guests
 from cluster.dead_node.test_guests import SAVED, VM
 from provd.domain.cluster.cluster import Storage
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.recovery.move import Move
 from provd.recovery.replace import guest_checks
 from provd.recovery.replace.start import _restores
@@ -17,11 +17,13 @@ lab = test_guests.lab
 
 
 async def after_move(lab, backup):
-    sitters = {100: Sitter(vmid=100, kind="qemu", erased=("scsi0",), backup=backup)}
-    facts = evolve(dead(restore_guests=(100,)), move=Move(prepared_by=1, off_at=NOW), sitters=sitters)
+    backed_up_guests = {100: BackedUpGuest(vmid=100, kind="qemu", erased=("scsi0",), backup=backup)}
+    facts = evolve(
+        dead(restore_guests=(100,)), move=Move(prepared_by=1, off_at=NOW), backed_up_guests=backed_up_guests
+    )
     storages = [Storage(id=name, kind=it["type"], shared="shared" in it) for name, it in lab.storages.items()]
     survey = evolve(facts.survey, storages=tuple(storages))
-    return evolve(facts, survey=survey, guests=await lab.fates(VM, sitters=sitters))
+    return evolve(facts, survey=survey, guests=await lab.fates(VM, backed_up_guests=backed_up_guests))
 
 
 async def test_an_older_backup_does_not_take_the_place_of_one_on_a_data_disk(lab):

@@ -11,7 +11,7 @@ from provd.cluster.final_backup import back_up, commands, restore
 from provd.cluster.leave import steps
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import CannotInstall, ClusterFailed, ProfileFailed
-from provd.domain.guests.final_backup import SitOut, Sitter
+from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
@@ -29,14 +29,14 @@ from provd.store.guests import final_backup
 VOLUME = "local-lvm:vm-100-disk-0"
 CONFIG = GuestConfig.parse(f"rootfs: {VOLUME}")
 GUEST = StoredGuest(vmid=100, kind="lxc", node="pve3", config=CONFIG, checksum="")
-PLANNED = Sitter(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.belongings)
+PLANNED = BackedUpGuest(vmid=100, kind="lxc", erased=("rootfs",), uses=CONFIG.belongings)
 
 
 @pytest.fixture
 async def context(monkeypatch):
     """Its guest is off, and has the backup `nas:first`. `answers` stands for all commands on the node."""
     it = AsyncMock(node="pve3", run_name="first", must_leave=True, host=Mock(state=State.PXE_READY), saved={})
-    it.safeguards = Mock(sit_out=SitOut(storage="nas", guests=(PLANNED,)))
+    it.safeguards = Mock(sit_out=FinalBackupPlan(storage="nas", guests=(PLANNED,)))
     it.answers.is_running.return_value = False
     it.answers.read_guests.return_value = [GUEST]
     it.answers.read_volumes.return_value = {VOLUME}

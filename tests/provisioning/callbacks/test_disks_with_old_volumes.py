@@ -11,7 +11,7 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Conflict
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
@@ -66,7 +66,9 @@ async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     system = Disk(device="/dev/sdb", serial="SYSTEM01", contents=(Content(LVM, "pve"),))
     fleet, operation, reports = await question(store, None, system)
     await fleet.change(lambda it: give_up(it, operation.host_id, [PHOTOS.name], "a test"))
-    await fleet.change(lambda it: final_backup.put(it.db, operation.host_id, Sitter(vmid=102, kind="lxc")))
+    await fleet.change(
+        lambda it: final_backup.put(it.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
+    )
     with pytest.raises(Conflict, match="guests: 102"):
         await reports.select(operation.id, "pve3", [DATA.serial], "a test")
     await reports.select(operation.id, "pve3", [system.serial], "a test")

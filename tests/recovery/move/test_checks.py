@@ -13,7 +13,7 @@ from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.selection import DiskList
 from provd.domain.errors import Invalid
-from provd.domain.guests.final_backup import SitOut, Sitter
+from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
 from provd.domain.recovery.move import Move
 from provd.provisioning.preflight.facts import Restoration
@@ -26,7 +26,7 @@ from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, se
 from recovery.replace.test_checks import SYSTEM, dead
 
 read = test_data_locations.read
-ALONE = evolve(lab(1, nodes=nodes(3)[2:]), sit_out=SitOut(), comeback=Comeback(address=STATIC))
+ALONE = evolve(lab(1, nodes=nodes(3)[2:]), sit_out=FinalBackupPlan(), comeback=Comeback(address=STATIC))
 
 
 def rebuild(facts):
@@ -96,6 +96,6 @@ def test_no_answer_about_disks_erases_the_old_one_of_a_move(answer):
 
 
 def test_a_move_does_not_end_without_a_disk_that_may_have_the_final_backups():
-    sitters = {100: Sitter(vmid=100, kind="lxc", backup="data:backup/one")}
-    assert data_disks(evolve(with_data_disk(POOL, None), sitters=sitters)).blocks
-    assert not data_disks(evolve(with_data_disk(POOL, [POOL]), sitters=sitters)).blocks
+    backed_up_guests = {100: BackedUpGuest(vmid=100, kind="lxc", backup="data:backup/one")}
+    assert data_disks(evolve(with_data_disk(POOL, None), backed_up_guests=backed_up_guests)).blocks
+    assert not data_disks(evolve(with_data_disk(POOL, [POOL]), backed_up_guests=backed_up_guests)).blocks

@@ -6,7 +6,7 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
-from provd.domain.guests.final_backup import Sitter
+from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
 from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, VolumeFate, fate_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
@@ -84,7 +84,9 @@ def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():
     nas = Server(role=Role.STORAGE, vmid=201, storage="nas")
     dead_server = facts([guest(100, Place.UNREACHABLE, disks_wait_for=(nas,)), guest(201, serves=(nas,))])
     assert "cannot bring back: 100" in guest_checks.guests(dead_server).message
-    moved = evolve(dead_server, sitters={201: Sitter(vmid=201, kind="lxc", backup="usb:backup/one")})
+    moved = evolve(
+        dead_server, backed_up_guests={201: BackedUpGuest(vmid=201, kind="lxc", backup="usb:backup/one")}
+    )
     assert "once provd has found their disks: 100" in guest_checks.guests(moved).message
 
 
