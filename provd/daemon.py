@@ -295,11 +295,11 @@ async def resume_operations(
 
     async def pause(reason: str) -> None:
         await parts.operations.pause(reason)
-        await parts.cluster_renewer.pause(reason)
+        await parts.rollouts.pause(reason)
 
     async def save_doubt(doubt: Doubt) -> None:
         await parts.operations.save_pause(doubt.reason, doubt.paused)
-        await parts.cluster_renewer.pause(doubt.reason)
+        await parts.rollouts.pause(doubt.reason)
 
     if doubt:
         # The next start trusts a database that is marked, so it must contain the pauses by then.
@@ -307,7 +307,7 @@ async def resume_operations(
     async with trio.open_nursery() as nursery:
         watch = partial(marker.serve, parts.change_signal, pause)
         nursery.start_soon(keep_running, parts.fleet, "the run marker", watch)
-        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.cluster_renewer.serve)
+        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.rollouts.serve)
 
 
 async def prune(parts: Parts) -> None:

@@ -124,7 +124,7 @@ from provd.system.loop_delay import LoopDelay
 from provd.updates.checks import NodeChecks
 from provd.updates.pending import PendingUpdates
 from provd.updates.restart_preview import RestartPreviews
-from provd.updates.rollout import ClusterRenewer
+from provd.updates.rollout import Rollouts
 from provd.updates.schedule import UpdateScheduler
 from provd.updates.start import RestartStarter, UpdateStarter
 from provd.web.daemon_parts import Parts
@@ -317,7 +317,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 settings=settings,
             )
             monitor = ClusterMonitor(access, config.ssh, connection, node_keys, fleet, importer.follow)
-            renewer = ClusterRenewer(
+            rollout_runner = Rollouts(
                 fleet=fleet,
                 starters={
                     Kind.REBUILD: rebuild_starter,
@@ -405,9 +405,12 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     passwords=passwords,
                     operations=operations,
                 ),
-                cluster_renewer=renewer,
+                rollouts=rollout_runner,
                 update_scheduler=UpdateScheduler(
-                    fleet=fleet, renewer=renewer, pending=pending_updates, find_nodes=connection.member
+                    fleet=fleet,
+                    rollout_runner=rollout_runner,
+                    pending=pending_updates,
+                    find_nodes=connection.member,
                 ),
                 decommission_starter=decommission_starter,
                 rescues=Rescues(fleet, rescue_reader, operations),

@@ -6,7 +6,7 @@ from contextlib import asynccontextmanager
 import trio
 
 
-class Turns:
+class PriorityLimiter:
     """Like `trio.CapacityLimiter`, but a free place goes to the waiting task with the lowest rank."""
 
     def __init__(self, places: int) -> None:

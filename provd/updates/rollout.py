@@ -28,8 +28,8 @@ from provd.domain.updates.rollout import (
     NodeOptions,
     Pause,
     Rebuild,
-    Renewal,
-    Turn,
+    Rollout,
+    RolloutNode,
     Wait,
     Window,
     next_step,
@@ -61,7 +61,7 @@ class NodeStarter(Protocol):
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]: ...
 
-    async def start_node(self, host_id: HostId, by: str, options: Renewal) -> Operation: ...
+    async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -87,7 +87,7 @@ class RenewalRequest:
 
 
 Request = RenewalRequest | ClusterUpdateRequest | ClusterRestartRequest
-Options = TypeVar("Options", ClusterUpdateRequest, Renewal)
+Options = TypeVar("Options", ClusterUpdateRequest, Rollout)
 
 
 @frozen
@@ -108,7 +108,7 @@ class Waiting:
 
 
 @frozen(kw_only=True, eq=False)
-class ClusterRenewer:
+class Rollouts:
     fleet: Fleet
     starters: Mapping[Kind, NodeStarter]
     passwords: ClusterPasswords
@@ -121,7 +121,7 @@ class ClusterRenewer:
     """Held while a rebuild starts, so that none starts after a request to pause."""
 
     @property
-    def latest(self) -> Renewal | None:
+    def latest(self) -> Rollout | None:
         return self.fleet.store.read(rollouts.latest)
 
     async def check(
@@ -308,7 +308,7 @@ class ClusterRenewer:
             message = f"{renewal.title} waits: {doubt}"
             await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
 
-    async def _rebuild(self, turn: Turn) -> list[rollout_checks.Trouble]:
+    async def _rebuild(self, turn: RolloutNode) -> list[rollout_checks.Trouble]:
         """Start the operation, which passes the gate like any other. Returns why it cannot start yet."""
         try:
             survey = await self.survey()
@@ -334,7 +334,7 @@ class ClusterRenewer:
         await self.pause(problem)
         return []
 
-    async def _start_node(self, turn: Turn, renewal: Renewal) -> None:
+    async def _start_node(self, turn: RolloutNode, renewal: Rollout) -> None:
         seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
         with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
             if renewal.is_scheduled:
@@ -390,7 +390,7 @@ def _pause_for(troubles: Sequence[rollout_checks.Trouble], *, can_resume: bool) 
     return Pause(". ".join(said), troubles=keys)
 
 
-def _active(change: Change) -> Renewal:
+def _active(change: Change) -> Rollout:
     renewal = rollouts.latest(change.db)
     if renewal is None or not renewal.active:
         raise Conflict("no update, restart or rebuild of the cluster is running")
@@ -403,7 +403,7 @@ def _expire(doubt: str, change: Change) -> None:
         _end_scheduled(change, renewal, RunResult.UNFINISHED, reason)
 
 
-def _end_scheduled(change: Change, renewal: Renewal, result: RunResult, reason: str) -> None:
+def _end_scheduled(change: Change, renewal: Rollout, result: RunResult, reason: str) -> None:
     said = [f"the scheduled update has ended: {reason.rstrip('.')}"]
     if left := ", ".join(turn.hostname for turn in renewal.waiting):
         said.append(f"Not updated: {left}")
@@ -416,7 +416,7 @@ def _end_scheduled(change: Change, renewal: Renewal, result: RunResult, reason: 
     _note(change, event, message, Level.WARNING)
 
 
-def _restarts_left(db: Db, renewal: Renewal) -> list[str]:
+def _restarts_left(db: Db, renewal: Rollout) -> list[str]:
     """A sentence for each restart that `unattended` has taken out, and that is due."""
     return [
         f"{turn.hostname} was not restarted, because provd could stop with it. "

@@ -9,7 +9,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Survey
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
-from provd.domain.updates.rollout import Turn
+from provd.domain.updates.rollout import RolloutNode
 from provd.store import unfinished_steps
 
 _AT_REST = ("started", "stopped", "disabled", "ignored")
@@ -47,7 +47,9 @@ def troubles(survey: Survey) -> Iterator[Trouble]:
             )
 
 
-def worsened(survey: Survey, accepted: Collection[str], turn: Turn, owed: Collection[str]) -> list[Trouble]:
+def worsened(
+    survey: Survey, accepted: Collection[str], turn: RolloutNode, owed: Collection[str]
+) -> list[Trouble]:
     """What a failed attempt has left, like the `owed` steps, is for the next attempt and its gate."""
     return [
         one

@@ -41,7 +41,7 @@ from provd.store.updates import rollouts
 from provd.store.updates import schedule as stored
 from provd.system.time_zone import local_zone_name, zone_named
 from provd.updates.pending import PendingUpdates
-from provd.updates.rollout import ClusterRenewer, Scheduled
+from provd.updates.rollout import Rollouts, Scheduled
 from provd.updates.start import ClusterUpdateRequest
 
 LOOK_SECONDS = 60.0
@@ -63,7 +63,7 @@ SCHEDULE = Duty(
 @frozen(kw_only=True, eq=False)
 class UpdateScheduler:
     fleet: Fleet
-    renewer: ClusterRenewer
+    rollout_runner: Rollouts
     pending: PendingUpdates
     find_nodes: Callable[[], Awaitable[object]]
     clock: Callable[[], datetime] = now
@@ -165,7 +165,7 @@ class UpdateScheduler:
 
     async def _open(self, schedule: Schedule, opening: Opening) -> None:
         """A time that is in doubt uses up no window, because the real one may still come."""
-        if doubt := _unknown_zone(schedule) or await self.renewer.clock_doubt():
+        if doubt := _unknown_zone(schedule) or await self.rollout_runner.clock_doubt():
             doubted = evolve(opening, name=f"{opening.name} in doubt")
             if doubted.name not in self.fleet.store.read(stored.used):
                 await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
@@ -218,7 +218,7 @@ class UpdateScheduler:
         await self.find_nodes()
         if not (members := self.pending.members()):
             raise Conflict("no node of the cluster is registered as a host")
-        cluster = (await self.renewer.survey()).cluster
+        cluster = (await self.rollout_runner.survey()).cluster
         offline = {name.lower() for name in cluster.offline} if cluster is not None else set()
         # A spare node that stays off must not keep the others from their updates.
         skipped = [host.hostname for host in members if host.hostname in offline]
@@ -253,7 +253,7 @@ class UpdateScheduler:
             self._refuse_failed_kernel(host)
         request = evolve(request, hosts=tuple(host.id for host in chosen))
         scheduled = Scheduled(opening.closes_at, claim, skipped)
-        await self.renewer.start(request, STARTED_BY, Kind.UPDATE, scheduled)
+        await self.rollout_runner.start(request, STARTED_BY, Kind.UPDATE, scheduled)
         return True
 
     def _refuse_failed_kernel(self, host: Host) -> None:
@@ -270,7 +270,7 @@ class UpdateScheduler:
         if not is_current(found) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
             return True
         is_due = isinstance(found, Updates) and bool(found.restart_due)
-        return is_due and (await self.renewer.unattended(host, request)).restart_hosts
+        return is_due and (await self.rollout_runner.unattended(host, request)).restart_hosts
 
 
 def _why_missed(window: Opening, db: Db) -> str:

@@ -9,7 +9,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import NodeOptions, Renewal, Window
+from provd.domain.updates.rollout import NodeOptions, Rollout, Window
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
@@ -126,7 +126,7 @@ class UpdateStarter:
             by,
             drain=found.drains,
             restart=options.restart_hosts,
-            is_scheduled=isinstance(options, Renewal) and options.is_scheduled,
+            is_scheduled=isinstance(options, Rollout) and options.is_scheduled,
         )
 
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:

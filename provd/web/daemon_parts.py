@@ -66,7 +66,7 @@ from provd.system.keys import Seal
 from provd.system.loop_delay import LoopDelay
 from provd.updates.pending import PendingUpdates
 from provd.updates.restart_preview import RestartPreviews
-from provd.updates.rollout import ClusterRenewer
+from provd.updates.rollout import Rollouts
 from provd.updates.schedule import UpdateScheduler
 from provd.updates.start import RestartStarter, UpdateStarter
 
@@ -100,7 +100,7 @@ class Parts:
     node_importer: NodeImporter
     machine_adder: MachineAdder
     system_adder: SystemAdder
-    cluster_renewer: ClusterRenewer
+    rollouts: Rollouts
     update_scheduler: UpdateScheduler
     decommission_starter: DecommissionStarter
     replace_starter: ReplaceStarter

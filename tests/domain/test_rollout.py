@@ -15,8 +15,8 @@ from provd.domain.updates.rollout import (
     Finish,
     Pause,
     Rebuild,
-    Renewal,
-    Turn,
+    Rollout,
+    RolloutNode,
     Wait,
     Window,
     expected_end,
@@ -27,12 +27,12 @@ from provd.updates.rollout_checks import troubles, worsened
 EVENING = datetime(2026, 5, 4, 20, tzinfo=UTC)
 
 
-def renewal_of(count: int, window: Window | None = None) -> Renewal:
-    turns = tuple(Turn(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
-    return Renewal(started_by="alice", started_at=EVENING, window=window, turns=turns)
+def renewal_of(count: int, window: Window | None = None) -> Rollout:
+    turns = tuple(RolloutNode(host_id=HostId(number), hostname=f"pve{number}") for number in range(count))
+    return Rollout(started_by="alice", started_at=EVENING, window=window, turns=turns)
 
 
-def with_operation(renewal: Renewal, host_id: HostId, outcome: Outcome | None) -> Renewal:
+def with_operation(renewal: Rollout, host_id: HostId, outcome: Outcome | None) -> Rollout:
     operation = Operation(
         id=OperationId(1),
         host_id=host_id,
@@ -116,7 +116,7 @@ def survey(**changes: object) -> Survey:
 
 def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
     healthy = survey()
-    third = Turn(host_id=HostId(3), hostname="pve3")
+    third = RolloutNode(host_id=HostId(3), hostname="pve3")
     assert worsened(healthy, (), third, ()) == []
     assert healthy.cluster is not None
     one_off = (evolve(healthy.cluster.nodes[0], online=False), *healthy.cluster.nodes[1:])
@@ -136,6 +136,9 @@ def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
 
 def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
     frozen = (HaService(sid="vm:100", node="pve1", state="freeze"),)
-    left, turn = survey(ha_maintenance={"PVE3"}, ha_services=frozen), Turn(host_id=HostId(3), hostname="pve3")
+    left, turn = (
+        survey(ha_maintenance={"PVE3"}, ha_services=frozen),
+        RolloutNode(host_id=HostId(3), hostname="pve3"),
+    )
     assert len(worsened(left, (), turn, ())) == 2
     assert worsened(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []

@@ -8,7 +8,16 @@ import pytest
 
 from provd.domain.cluster.cluster import Guest
 from provd.domain.updates.packages import Outlook, Package, Updates
-from provd.domain.updates.rollout import Expire, Finish, Rebuild, Renewal, Turn, Wait, Window, next_step
+from provd.domain.updates.rollout import (
+    Expire,
+    Finish,
+    Rebuild,
+    Rollout,
+    RolloutNode,
+    Wait,
+    Window,
+    next_step,
+)
 from provd.domain.updates.schedule import Schedule, Week, Weekday, is_current, keeps_running, next_opening
 
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -64,7 +73,7 @@ def test_an_hour_that_comes_twice_is_one_window(zone):
 
 
 CLOSES = datetime(2027, 1, 10, 5, tzinfo=UTC)
-TURN = Turn(host_id=1, hostname="pve1")
+TURN = RolloutNode(host_id=1, hostname="pve1")
 
 
 @pytest.mark.parametrize(
@@ -80,7 +89,7 @@ TURN = Turn(host_id=1, hostname="pve1")
 def test_no_member_starts_after_the_window(minutes, turns, paused, step):
     """Also not in the same hours of the next day."""
     window = Window.parse("02:00-05:00")
-    renewal = Renewal(
+    renewal = Rollout(
         started_by="", started_at=CLOSES, window=window, closes_at=CLOSES, turns=turns, paused=paused
     )
     assert next_step(renewal, CLOSES + timedelta(minutes=minutes)) == step

@@ -53,7 +53,7 @@ class Lab:
         self.started = []
         """Host names, with whether they may restart."""
         self.own_guest = SimpleNamespace(last=None)
-        self.renewer = rollout.ClusterRenewer(
+        self.rollout_runner = rollout.Rollouts(
             fleet=self.fleet,
             starters={Kind.UPDATE: self},
             passwords=SimpleNamespace(must_be_entered=False),
@@ -64,7 +64,7 @@ class Lab:
         )
         self.scheduler = UpdateScheduler(
             fleet=self.fleet,
-            renewer=self.renewer,
+            rollout_runner=self.rollout_runner,
             pending=self,
             find_nodes=self.survey,
             clock=self.now,
@@ -119,7 +119,7 @@ class Lab:
     @asynccontextmanager
     async def running(self, *more):
         async with trio.open_nursery() as self.nursery:
-            for serve in more or (self.scheduler.serve, self.renewer.serve):
+            for serve in more or (self.scheduler.serve, self.rollout_runner.serve):
                 self.nursery.start_soon(serve)
             yield
             self.nursery.cancel_scope.cancel()
@@ -318,7 +318,7 @@ async def test_ends_when_the_window_has_closed(lab, autojump_clock, update_secon
     """Also during the checks of the next member."""
     lab.update_seconds, lab.check_seconds = update_seconds, check_seconds
     await lab.run_until(2 * DAY)
-    assert (lab.started, lab.result, lab.renewer.latest.active) == (BOTH[:1], "unfinished", False)
+    assert (lab.started, lab.result, lab.rollout_runner.latest.active) == (BOTH[:1], "unfinished", False)
     assert lab.notified == [
         "attention: the scheduled update has ended: its window has closed. Not updated: pve2"
     ]
@@ -333,18 +333,18 @@ async def test_says_once_why_it_does_not_start(lab, autojump_clock):
 
 
 async def test_leaves_another_renewal_alone(lab, autojump_clock):
-    await lab.renewer.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
-    await lab.renewer.pause("a problem")
+    await lab.rollout_runner.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
+    await lab.rollout_runner.pause("a problem")
     await lab.run_until(DAY)
     assert lab.notified[-1].endswith("did not start: the cluster is being updated already")
-    assert lab.renewer.latest.paused == "a problem"
+    assert lab.rollout_runner.latest.paused == "a problem"
 
 
 @pytest.mark.parametrize("outcome", [Outcome.FAILED, Outcome.CANCELLED])
 async def test_no_window_follows_a_failure_until_a_person_resumes(lab, autojump_clock, outcome):
     lab.outcome = outcome
     await lab.run_until(DAY)
-    assert (lab.result, lab.renewer.latest.active) == ("failed", False)
+    assert (lab.result, lab.rollout_runner.latest.active) == ("failed", False)
     lab.outcome = Outcome.DONE
     await lab.scheduler.save(evolve(SCHEDULE, restart_guests=True), "anna")
     await lab.run_until(WEEK + DAY)
@@ -373,11 +373,11 @@ async def test_a_problem_that_changed_nothing_does_not_suspend(lab, autojump_clo
 async def test_a_pause_by_an_operator_stays_a_pause(lab, autojump_clock, resumed, result):
     async with lab.running():
         await trio.sleep_until(2 * HOUR + 60)
-        await lab.renewer.pause("anna paused it", by_operator=True)
-        await lab.renewer.pause("the clock has jumped")
+        await lab.rollout_runner.pause("anna paused it", by_operator=True)
+        await lab.rollout_runner.pause("the clock has jumped")
         await trio.sleep_until(resumed)
-        assert (lab.renewer.latest.paused, lab.result) == ("anna paused it", "running")
-        await lab.renewer.resume("anna")
+        assert (lab.rollout_runner.latest.paused, lab.result) == ("anna paused it", "running")
+        await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
     assert lab.result == result
 
@@ -412,10 +412,10 @@ async def test_pending_updates_are_announced_once_and_at_most_daily(lab, autojum
 
 async def test_pending_updates_are_not_announced_during_an_update(lab, autojump_clock):
     await lab.ask_all(lab.hosts)
-    await lab.renewer.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
+    await lab.rollout_runner.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
     await lab.run_until(DAY, lab.announce)
     assert lab.notified == []
-    await lab.renewer.end("anna")
+    await lab.rollout_runner.end("anna")
     await lab.run_until(2 * DAY, lab.announce)
     assert len(lab.notified) == 1
 
@@ -431,16 +431,19 @@ async def test_a_spare_node_that_stays_off_does_not_prevent_the_others(lab, auto
 
 async def test_a_rollout_pauses_for_a_new_trouble_until_the_operator_accepts_it(lab, autojump_clock):
     lab.offline = ("pve7",)
-    await lab.renewer.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
-    async with lab.running(lab.renewer.serve):
+    await lab.rollout_runner.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
+    async with lab.running(lab.rollout_runner.serve):
         await trio.sleep(60)
         lab.offline += ("pve8",)
         await trio.sleep(HOUR)
-        assert lab.renewer.latest.paused.startswith("pve8 is offline. Start pve8.")
+        assert lab.rollout_runner.latest.paused.startswith("pve8 is offline. Start pve8.")
         lab.offline += ("pve9",)
-        await lab.renewer.resume("anna")
+        await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
-        assert (lab.started, lab.renewer.latest.paused.partition(".")[0]) == (BOTH[:1], "pve9 is offline")
-        await lab.renewer.resume("anna")
+        assert (lab.started, lab.rollout_runner.latest.paused.partition(".")[0]) == (
+            BOTH[:1],
+            "pve9 is offline",
+        )
+        await lab.rollout_runner.resume("anna")
         await trio.sleep(HOUR)
-    assert (lab.started, lab.renewer.latest.active) == (BOTH, False)
+    assert (lab.started, lab.rollout_runner.latest.active) == (BOTH, False)

@@ -109,7 +109,7 @@ def renew(
     happens = "One node at a time leaves the cluster, is installed, and joins it again."
     print_summary({"Rebuild": [happens], **losses(checked["hosts"])})
     confirm_erasure(checked, "Rebuild them in this order?", yes)
-    print_renewal(client.post("/api/cluster/renewal", request), output)
+    print_rollout(client.post("/api/cluster/renewal", request), output)
 
 
 @cluster.command("rollout")
@@ -133,10 +133,10 @@ def renewal(client: Client, action: str, host: str | None, output: str) -> None:
         client.post(f"/api/cluster/renewal/{action}")
     elif action == "end":
         client.request("DELETE", "/api/cluster/renewal")
-    print_renewal(client.get("/api/cluster/renewal"), output)
+    print_rollout(client.get("/api/cluster/renewal"), output)
 
 
-def print_renewal(found: Json, output: str) -> None:
+def print_rollout(found: Json, output: str) -> None:
     renewal = found["renewal"]
     if output == "json":
         print_json(renewal)

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.cluster.cluster import print_renewal
+from provd.cli.cluster.cluster import print_rollout
 from provd.cli.confirmation import print_findings, print_summary, verbose_option
 from provd.cli.errors import raise_if_blocked
 from provd.cli.operations import finish
@@ -195,7 +195,7 @@ def _start_cluster(
     show_plan(verb, reports, verbose)
     if not dry_run:
         confirm(f"{verb.capitalize()} {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
-        print_renewal(client.post(path, request | choices), output)
+        print_rollout(client.post(path, request | choices), output)
         click.echo("To see the progress: provd cluster rollout", err=True)
 
 

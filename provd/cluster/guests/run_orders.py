@@ -27,7 +27,7 @@ from provd.domain.guests.infrastructure_guests import HOLD_DATA, NETWORK, Server
 from provd.operations.context import Context
 from provd.proxmox.read.probe import each
 from provd.store.guests import guest_progress
-from provd.system.priority_limiter import Turns
+from provd.system.priority_limiter import PriorityLimiter
 
 STARTS_AT_ONCE = 3
 """On one member. Moves without a restore count too."""
@@ -83,8 +83,10 @@ class Schedule:
     looks: Looks
     jobs: Mapping[int, Job]
     interrupted: Mapping[int, UnfinishedMove]
-    _restores: defaultdict[str, Turns] = Factory(lambda: defaultdict(lambda: Turns(1)))
-    _starts: defaultdict[str, Turns] = Factory(lambda: defaultdict(lambda: Turns(STARTS_AT_ONCE)))
+    _restores: defaultdict[str, PriorityLimiter] = Factory(lambda: defaultdict(lambda: PriorityLimiter(1)))
+    _starts: defaultdict[str, PriorityLimiter] = Factory(
+        lambda: defaultdict(lambda: PriorityLimiter(STARTS_AT_ONCE))
+    )
     _asking: defaultdict[tuple[str, Server], trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _silences: dict[tuple[str, Server], str] = Factory(dict)
     _watching_ha: trio.Lock = Factory(trio.Lock)

@@ -56,7 +56,7 @@ class Window:
 
 
 @frozen(kw_only=True)
-class Turn:
+class RolloutNode:
     """One host of a renewal."""
 
     host_id: HostId
@@ -120,7 +120,7 @@ def title_of(kind: Kind) -> str:
 
 
 @frozen(kw_only=True)
-class Renewal:
+class Rollout:
     kind: Kind = Kind.REBUILD
     """The operation that each node gets."""
     started_by: str
@@ -139,7 +139,7 @@ class Renewal:
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
     accepted_troubles: frozenset[str] = frozenset()
     """The keys of those that the cluster had at its start, or with which an operator has resumed it."""
-    turns: tuple[Turn, ...] = ()
+    turns: tuple[RolloutNode, ...] = ()
     """In their order."""
 
     @property
@@ -155,12 +155,12 @@ class Renewal:
         return self.closes_at is not None
 
     @property
-    def current(self) -> Turn | None:
+    def current(self) -> RolloutNode | None:
         """The host that is being rebuilt, or whose rebuild failed."""
         return next((turn for turn in self.turns if turn.operation is not None and not turn.done), None)
 
     @property
-    def waiting(self) -> tuple[Turn, ...]:
+    def waiting(self) -> tuple[RolloutNode, ...]:
         return tuple(turn for turn in self.turns if turn.operation is None)
 
 
@@ -168,7 +168,7 @@ class Renewal:
 class Rebuild:
     """Start this host's rebuild, unless the cluster has a new trouble."""
 
-    turn: Turn
+    turn: RolloutNode
 
 
 @frozen
@@ -197,7 +197,7 @@ class Expire:
     """End a scheduled update, because its window has closed."""
 
 
-def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
+def next_step(renewal: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
     """`at` is a local time."""
     if not renewal.active or renewal.paused:
         return Wait()
@@ -222,7 +222,7 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
     return Rebuild(renewal.waiting[0])
 
 
-def expected_end(renewal: Renewal, at: datetime, left: timedelta, seconds: Sequence[float]) -> datetime:
+def expected_end(renewal: Rollout, at: datetime, left: timedelta, seconds: Sequence[float]) -> datetime:
     """`left` is the remaining time of the current rebuild; `seconds` are the usual times of the others."""
     end = at + left
     for duration in seconds:

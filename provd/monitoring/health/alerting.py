@@ -44,14 +44,14 @@ JUDGE = Duty(
 )
 
 
-class Turn(Enum):
+class Transition(Enum):
     BEGINS = auto()
     WORSE = auto()
     BETTER = auto()
     ENDS = auto()
 
 
-_BAD = (Turn.BEGINS, Turn.WORSE)
+_BAD = (Transition.BEGINS, Transition.WORSE)
 
 
 class Judge:
@@ -59,7 +59,7 @@ class Judge:
         self._fleet = fleet
         self._reports = reports
         self._alarms = self._saved = fleet.store.read(notifications.alarms)
-        self._since: dict[tuple[str, Turn], float] = {}
+        self._since: dict[tuple[str, Transition], float] = {}
         """When each turn that does not count yet was first seen."""
         self._waiting = fleet.store.read(notifications.waiting)
         self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
@@ -84,17 +84,17 @@ class Judge:
                 if at - since < (min(grace, START_SECONDS) if key in self._delayed else grace):
                     continue
                 del self._since[key, turn]
-                if turn is Turn.ENDS:
+                if turn is Transition.ENDS:
                     if (old := alarms.pop(key)).accepted is None:
                         notes.append(self._note(key, old, Event.CONCERN_ENDED, f"Solved: {old.message}"))
-                elif turn is Turn.BETTER:
+                elif turn is Transition.BETTER:
                     old = alarms[key]
                     alarms[key] = evolve(
                         _alarm(concerns[key]), is_notified=old.is_notified, accepted=old.accepted
                     )
                 else:
                     alarms[key] = evolve(_alarm(concerns[key]), is_notified=True)
-                    event = concerns[key].event if turn is Turn.BEGINS else Event.CONCERN_WORSE
+                    event = concerns[key].event if turn is Transition.BEGINS else Event.CONCERN_WORSE
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
             await self._keep_waiting()
@@ -111,7 +111,9 @@ class Judge:
             with suppress(StoreUnavailable):
                 await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
 
-    def _turns(self, concerns: Mapping[str, Concern], unseen: Sequence[Unseen]) -> Iterator[tuple[str, Turn]]:
+    def _turns(
+        self, concerns: Mapping[str, Concern], unseen: Sequence[Unseen]
+    ) -> Iterator[tuple[str, Transition]]:
         """How the concerns differ from what the owner knows."""
         reports = self._reports()
         for key, concern in concerns.items():
@@ -119,9 +121,9 @@ class Judge:
             if concern.event is None or (node is not None and _explains_trouble(node)):
                 continue
             if key not in self._alarms:
-                yield key, Turn.BEGINS
+                yield key, Transition.BEGINS
             elif _facts(concern) - self._alarms[key].facts:
-                yield key, Turn.WORSE
+                yield key, Transition.WORSE
         if trio.current_time() - self._started < START_SECONDS:
             return
         for key, alarm in self._alarms.items():
@@ -131,9 +133,9 @@ class Judge:
             if any(one.hides(alarm) for one in unseen):
                 continue
             if key not in concerns:
-                yield key, Turn.ENDS
+                yield key, Transition.ENDS
             elif _facts(concerns[key]) < alarm.facts:
-                yield key, Turn.BETTER
+                yield key, Transition.BETTER
 
     @property
     def has_accepted(self) -> bool:
@@ -208,8 +210,8 @@ def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Ch
         change.note(note)
 
 
-def _grace_seconds(concern: Concern, turn: Turn) -> float:
-    if turn is Turn.WORSE and concern.grace_if_worse is not None:
+def _grace_seconds(concern: Concern, turn: Transition) -> float:
+    if turn is Transition.WORSE and concern.grace_if_worse is not None:
         return concern.grace_if_worse.total_seconds()
     return concern.grace.total_seconds()
 

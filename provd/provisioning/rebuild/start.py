@@ -26,7 +26,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
-from provd.domain.updates.rollout import NodeOptions, Renewal, Turn
+from provd.domain.updates.rollout import NodeOptions, Rollout, RolloutNode
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks.ceph import runs_ceph
 from provd.provisioning.preflight.checks.installation import accepted_boot_doubts
@@ -114,7 +114,7 @@ class RebuildStarter:
         return run_checks(facts), facts
 
     async def start(
-        self, host_id: HostId, request: RebuildRequest, by: str, turn: Turn | None = None
+        self, host_id: HostId, request: RebuildRequest, by: str, turn: RolloutNode | None = None
     ) -> Operation:
         """`turn`: it is part of a rollout, whose checks may have promised an archive.
 
@@ -148,7 +148,7 @@ class RebuildStarter:
 
     async def _require_same_system(self, facts: Facts) -> None:
         """An old record of a rollout can list a node as waiting, although it has had its turn."""
-        baseline = self.fleet.store.read(lambda db: baselines.of_turn(db, facts.host.id))
+        baseline = self.fleet.store.read(lambda db: baselines.of_rollout(db, facts.host.id))
         go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
         if facts.member is not None and await self.admin.is_reinstalled(facts.member, baseline):
             raise Conflict(
@@ -164,12 +164,12 @@ class RebuildStarter:
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
         return await self.check(host_id, _node_request(options))
 
-    async def start_node(self, host_id: HostId, by: str, options: Renewal) -> Operation:
+    async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
         [turn] = [one for one in options.turns if one.host_id == host_id]
         return await self.start(host_id, _node_request(options), by, turn)
 
 
-def _require_archive(facts: Facts, turn: Turn) -> None:
+def _require_archive(facts: Facts, turn: RolloutNode) -> None:
     """The archives of the members before it may have filled provd's disk."""
     announced, now, is_gone = turn.unarchived, facts.restoration.unarchived, not facts.is_online
     if announced is None or (turn.is_archived and is_gone):

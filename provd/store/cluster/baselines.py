@@ -23,11 +23,11 @@ def of(db: Db, operation_id: OperationId) -> Baseline:
     return Baseline(**json.loads(row[0])) if row is not None else Baseline()
 
 
-def put_turn(db: Db, host: Host) -> None:
+def put_for_rollout(db: Db, host: Host) -> None:
     db.execute(f"UPDATE renewal_hosts SET baseline = ? WHERE {_TURN}", (_present(db, host), host.id))
 
 
-def of_turn(db: Db, host_id: HostId) -> Baseline:
+def of_rollout(db: Db, host_id: HostId) -> Baseline:
     """Empty once this provd has itself begun to join a new system of the host."""
     row = db.execute(
         f"""SELECT baseline FROM renewal_hosts AS turn WHERE {_TURN} AND NOT EXISTS (

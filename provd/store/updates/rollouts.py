@@ -11,7 +11,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import ROLLED, Pause, Renewal, Turn, Window
+from provd.domain.updates.rollout import ROLLED, Pause, Rollout, RolloutNode, Window
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, safeguards
 from provd.store.database import Db, moment, optional_moment, timestamp
@@ -68,7 +68,7 @@ def start(
         ],
     )
     for host_id in host_ids:
-        baselines.put_turn(db, hosts.get(db, host_id))
+        baselines.put_for_rollout(db, hosts.get(db, host_id))
 
 
 def require_none(db: Db) -> None:
@@ -77,11 +77,11 @@ def require_none(db: Db) -> None:
         raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
 
 
-def latest(db: Db) -> Renewal | None:
+def latest(db: Db) -> Rollout | None:
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
     if row is None:
         return None
-    return Renewal(
+    return Rollout(
         kind=Kind(row["kind"]),
         started_by=row["started_by"],
         started_at=moment(row["started_at"]),
@@ -99,7 +99,7 @@ def latest(db: Db) -> Renewal | None:
     )
 
 
-def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
+def _turns(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
     rows = db.execute(
         """WITH attempts AS (
                SELECT id, host_id FROM operations
@@ -113,10 +113,10 @@ def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
                                WHERE name IN ('archive', 'release') AND outcome = 'done'
                                GROUP BY id HAVING count(*) = 2) AS is_archived
              FROM renewal_hosts AS one WHERE renewal_id = :renewal ORDER BY position""",
-        {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": renewal_id},
+        {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": rollout_id},
     ).fetchall()
     return [
-        Turn(
+        RolloutNode(
             host_id=HostId(row["host_id"]),
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,

@@ -21,7 +21,7 @@ from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.monitoring.health import ClusterHealthView, as_check, cluster_health_view, concerns_of
 from provd.web.recovery.forecast_views import RecoverySummaryView, summary_view
-from provd.web.updates.rollout import RenewalView, renewal_view
+from provd.web.updates.rollout import RenewalView, rollout_view
 
 WATCH_SECONDS = 10.0
 
@@ -106,7 +106,7 @@ def status_view(parts: Parts) -> StatusView:
     postponed = postponed_checks(parts)
     own = [check for check in problems(parts) if check.name not in postponed]
     found = most_urgent_first([*map(as_check, concerns), *(one for one in own if one not in shown)])
-    renewal = renewal_view(parts)
+    renewal = rollout_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
         "version": __version__,

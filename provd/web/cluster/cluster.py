@@ -22,7 +22,7 @@ from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import HostView, OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
-from provd.web.updates.rollout import renewal_view
+from provd.web.updates.rollout import rollout_view
 
 MOST_HOSTS = 100
 """In the form that creates a cluster."""
@@ -125,7 +125,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             configured=parts.cluster_access.exists,
             planned=planned_view(parts),
             created=created.name if (created := parts.cluster_access.created) and created.exists else "",
-            renewal=renewal_view(parts),
+            renewal=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
             renewable=renewable_views(parts),
             checked=(),

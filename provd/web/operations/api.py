@@ -97,7 +97,7 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.active and operation.ending is Outcome.DONE:
             # This rebuild counts as done, but a renewal of the cluster must not start the next one.
-            await parts.cluster_renewer.pause(f"{g.actor} cancelled operation {operation_id}")
+            await parts.rollouts.pause(f"{g.actor} cancelled operation {operation_id}")
         return operation_view(await parts.operations.cancel(operation_id, g.actor))
 
     @api.post("/operations/<id:operation_id>/resume")

@@ -30,7 +30,7 @@ from provd.web.overview.overview import overview_of
 from provd.web.provisioning.wipe import certificates
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
 from provd.web.updates.current_steps import CurrentStep, current_steps
-from provd.web.updates.rollout import renewal_view
+from provd.web.updates.rollout import rollout_view
 
 GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "ready", "registered")
 """The filters by state, most urgent first."""
@@ -139,7 +139,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("hosts/hosts.html")
         everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
-        renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
+        renewal = rollout_view(parts) if (latest := parts.rollouts.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
         reports = dict(sorted(parts.node_watch.reports().items(), key=lambda pair: natural(pair[0])))
         concerns = concerns_of(parts)

@@ -28,7 +28,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment
-from provd.web.updates.rollout import RenewalStatus, renewal_view
+from provd.web.updates.rollout import RenewalStatus, rollout_view
 
 DryRun = Annotated[bool, "Only run the checks."]
 
@@ -116,7 +116,7 @@ def blueprint(parts: Parts) -> Blueprint:
         return _page(found := views([report], kind), kind) or found[0]
 
     async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
-        found = views((report for report, _ in await parts.cluster_renewer.check(body, kind)), kind)
+        found = views((report for report, _ in await parts.rollouts.check(body, kind)), kind)
         return _page(found, kind) or {"hosts": found}
 
     @api.get("/hosts/<id:host_id>/updates")
@@ -160,8 +160,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """Update nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.UPDATE)
-        await parts.cluster_renewer.start(body, g.actor, Kind.UPDATE)
-        return Accepted({"renewal": renewal_view(parts)})
+        await parts.rollouts.start(body, g.actor, Kind.UPDATE)
+        return Accepted({"renewal": rollout_view(parts)})
 
     @api.post("/hosts/<id:host_id>/restart")
     @endpoint
@@ -185,8 +185,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """Restart nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.RESTART)
-        await parts.cluster_renewer.start(body, g.actor, Kind.RESTART)
-        return Accepted({"renewal": renewal_view(parts)})
+        await parts.rollouts.start(body, g.actor, Kind.RESTART)
+        return Accepted({"renewal": rollout_view(parts)})
 
     @api.post("/hosts/<id:host_id>/maintenance")
     @endpoint

@@ -16,7 +16,7 @@ from provd.web.updates.current_steps import current_steps
 from provd.web.updates.history import history_page
 from provd.web.updates.pending import guest_words, pending_of
 from provd.web.updates.repository import switches
-from provd.web.updates.rollout import renewal_view
+from provd.web.updates.rollout import rollout_view
 from provd.web.updates.schedule import schedule_status
 
 
@@ -31,7 +31,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         nodes = _nodes(parts) if has_access else []
         pending, steps = pending_of(nodes, read(failed_kernels), now()), read(current_steps)
         hosts = [one.host for one in nodes if one.host is not None]
-        renewal = renewal_view(parts)
+        renewal = rollout_view(parts)
         rolls = renewal is not None and renewal["ended_at"] is None
         # Guests move during an operation, so a plan would be out of date at once.
         is_busy = rolls or any(host.id in steps for host in hosts)

@@ -10,7 +10,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Outcome
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import Turn, expected_end
+from provd.domain.updates.rollout import RolloutNode, expected_end
 from provd.store.database import now
 from provd.updates.rollout import RenewalRequest
 from provd.web.daemon_parts import Parts
@@ -59,13 +59,13 @@ class RenewalStatus(TypedDict):
 
 def blueprint(parts: Parts) -> Blueprint:
     routes = Blueprint("renewal", __name__, url_prefix="/api/cluster/renewal")
-    renewer = parts.cluster_renewer
+    rollout_runner = parts.rollouts
 
     @routes.get("")
     @endpoint
     async def show_renewal() -> RenewalStatus:
         """Show the current rollout (an update, restart or rebuild of the cluster), or else the last one."""
-        return {"renewal": renewal_view(parts)}
+        return {"renewal": rollout_view(parts)}
 
     @routes.post("")
     @endpoint
@@ -76,7 +76,7 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[RenewalStatus] | CheckedHosts | Response:
         """Rebuild nodes of the cluster, one at a time. Erases their disks."""
         if dry_run:
-            found = await renewer.check(body)
+            found = await rollout_runner.check(body)
             names = {report.hostname.lower() for report, _ in found}
             cluster = next((facts.cluster for _, facts in found if facts.cluster is not None), None)
             if (
@@ -86,40 +86,40 @@ def blueprint(parts: Parts) -> Blueprint:
             ):
                 cluster = None
             return checked_hosts(found, whole_cluster=cluster.name if cluster else None, verb="renew")
-        await renewer.start(body, g.actor)
-        return Accepted({"renewal": renewal_view(parts)})
+        await rollout_runner.start(body, g.actor)
+        return Accepted({"renewal": rollout_view(parts)})
 
     @routes.post("/pause")
     @endpoint
     async def pause_renewal() -> RenewalStatus:
         """Start no further operation. The current one continues."""
-        await renewer.pause(f"{g.actor} paused it", by_operator=True)
-        return {"renewal": renewal_view(parts)}
+        await rollout_runner.pause(f"{g.actor} paused it", by_operator=True)
+        return {"renewal": rollout_view(parts)}
 
     @routes.post("/resume")
     @endpoint
     async def resume_renewal() -> RenewalStatus:
         """Continue. An operation that has failed starts again."""
-        await renewer.resume(g.actor)
-        return {"renewal": renewal_view(parts)}
+        await rollout_runner.resume(g.actor)
+        return {"renewal": rollout_view(parts)}
 
     @routes.delete("/hosts/<id:host_id>")
     @endpoint
     async def leave_host_out(host_id: HostId) -> None:
         """Leave out a host that waits, or whose operation failed."""
-        await renewer.leave_out(host_id, g.actor)
+        await rollout_runner.leave_out(host_id, g.actor)
 
     @routes.delete("")
     @endpoint
     async def end_renewal() -> None:
         """End the rollout. The current operation continues."""
-        await renewer.end(g.actor)
+        await rollout_runner.end(g.actor)
 
     return routes
 
 
-def renewal_view(parts: Parts) -> RenewalView | None:
-    renewal = parts.cluster_renewer.latest
+def rollout_view(parts: Parts) -> RenewalView | None:
+    renewal = parts.rollouts.latest
     if renewal is None:
         return None
     end = None
@@ -143,12 +143,12 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "restore": renewal.restore,
         "accept_untested": renewal.accept_untested,
         "paused": renewal.paused or None,
-        "waiting": (renewal.active and not renewal.paused and parts.cluster_renewer.wait.reason) or None,
-        "hosts": [turn_view(turn) for turn in renewal.turns],
+        "waiting": (renewal.active and not renewal.paused and parts.rollouts.wait.reason) or None,
+        "hosts": [rollout_node_view(turn) for turn in renewal.turns],
     }
 
 
-def remaining_seconds(parts: Parts, current: Turn | None) -> float | None:
+def remaining_seconds(parts: Parts, current: RolloutNode | None) -> float | None:
     """Of the current rebuild. None: unknown."""
     if current is None or current.operation is None:
         return 0.0
@@ -156,7 +156,7 @@ def remaining_seconds(parts: Parts, current: Turn | None) -> float | None:
     return max(0.0, usual - (now() - current.operation.started_at).total_seconds()) if usual else None
 
 
-def turn_view(turn: Turn) -> RenewedHostView:
+def rollout_node_view(turn: RolloutNode) -> RenewedHostView:
     operation = turn.operation
     return {
         "host_id": turn.host_id,

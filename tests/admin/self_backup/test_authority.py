@@ -65,8 +65,8 @@ async def test_each_way_to_a_machine_looks_first(parts):
     for error, action, *arguments in (
         (Superseded, parts.power.act, host.id, PowerAction.OFF, "a test"),
         (PowerFailed, parts.power.send, host, WakeOnLan(), PowerAction.RESET),
-        (Superseded, parts.cluster_renewer.start, RenewalRequest(), "a test"),
-        (Superseded, parts.cluster_renewer.resume, "a test"),
+        (Superseded, parts.rollouts.start, RenewalRequest(), "a test"),
+        (Superseded, parts.rollouts.resume, "a test"),
         *((Superseded, parts.operations.start, host.id, kind, "a test") for kind in Kind),
         (MachineRefused, parts.installer_requests.answer, REQUEST, "192.0.2.9"),
     ):

@@ -11,7 +11,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Servers
 from provd.proxmox.read.guests import StorageDefinition
-from provd.system.priority_limiter import Turns
+from provd.system.priority_limiter import PriorityLimiter
 
 DNS, NAS = 8, 9
 SERVERS = Servers(
@@ -102,7 +102,7 @@ async def test_guests_that_need_each_other_do_not_wait_for_ever(run, autojump_cl
 
 
 async def test_a_cancelled_wait_for_a_turn_keeps_no_place(autojump_clock):
-    turns = Turns(1)
+    turns = PriorityLimiter(1)
     async with turns.take(5):
         with trio.move_on_after(1):
             async with turns.take(0):

@@ -36,7 +36,7 @@ async def connected(directory, size):
 async def test_the_checks_of_an_update_share_their_answers(tmp_path):
     async with connected(tmp_path, 3) as parts:
         with counting() as traffic:
-            found = await parts.cluster_renewer.check(ClusterUpdateRequest(), Kind.UPDATE)
+            found = await parts.rollouts.check(ClusterUpdateRequest(), Kind.UPDATE)
         assert [report.outlook.restarts for report, _ in found] == [True] * 3
         assert not any(facts.survey.asked.startswith(facts.name) for _, facts in found)
         assert traffic.requests["/cluster/tasks"] == 2, (

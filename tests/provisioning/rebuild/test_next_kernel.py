@@ -12,7 +12,7 @@ from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.domain.updates.packages import Package, Running, UpdateReport, Updates
-from provd.domain.updates.rollout import Renewal
+from provd.domain.updates.rollout import Rollout
 from provd.domain.updates.schedule import STARTED_BY
 from provd.host_os.apt import match_versions
 from provd.host_os.next_boot.facts import NextBoot
@@ -115,6 +115,6 @@ async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(conte
 @pytest.mark.parametrize("is_scheduled", [True, False])
 async def test_the_rollout_tells_whether_an_update_is_scheduled(is_scheduled):
     starter = UpdateStarter(Mock(update=AsyncMock(return_value=MagicMock())), AsyncMock())
-    rollout = Renewal(started_by=STARTED_BY, started_at=now(), closes_at=now() if is_scheduled else None)
+    rollout = Rollout(started_by=STARTED_BY, started_at=now(), closes_at=now() if is_scheduled else None)
     await starter.start_node(1, STARTED_BY, rollout)
     assert starter.operations.start.await_args.args[-1].is_scheduled is is_scheduled

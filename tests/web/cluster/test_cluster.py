@@ -239,7 +239,7 @@ async def test_cancelling_the_return_of_guests_pauses_the_renewal(
             running.setattr(parts.operations, "cancel", cancel)
             assert (await lab.ask("POST", path)).status_code == 200
         assert f"cancelled operation {operation.id}" in paused(parts)
-        await parts.cluster_renewer.resume("a test")
+        await parts.rollouts.resume("a test")
         await parts.store.write(
             lambda db: operations.close(db, operation.id, Outcome.DONE, UNEXPLAINED, now())
         )
@@ -248,8 +248,8 @@ async def test_cancelling_the_return_of_guests_pauses_the_renewal(
 
 
 def paused(parts: Parts) -> str:
-    assert parts.cluster_renewer.latest is not None
-    return parts.cluster_renewer.latest.paused
+    assert parts.rollouts.latest is not None
+    return parts.rollouts.latest.paused
 
 
 async def test_a_renewal_ends_with_its_cluster(tmp_path: Path) -> None:
@@ -265,8 +265,8 @@ async def test_a_renewal_ends_with_its_cluster(tmp_path: Path) -> None:
 
         await parts.store.write(create)
         await parts.cluster_creator.forget("homelab", "a test")
-        assert parts.cluster_renewer.latest is not None
-        assert not parts.cluster_renewer.latest.active
+        assert parts.rollouts.latest is not None
+        assert not parts.rollouts.latest.active
 
 
 async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Path) -> None:
