@@ -30,7 +30,7 @@ class StepRow:
 
 
 @frozen(kw_only=True)
-class Leftover:
+class UnfinishedStep:
     """Something that stays wrong with a host until a step succeeds, in whichever operation."""
 
     step: str

@@ -119,11 +119,11 @@ class Context(OperationContext):
         """Add steps to the plan, if this kind of operation has them."""
         await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))
 
-    def owes(self, step: str) -> bool:
+    def has_unfinished(self, step: str) -> bool:
         """Whether the host has a leftover that this step resolves."""
         return step in self.fleet.store.read(lambda db: unfinished_steps.steps(db, self.host_id))
 
-    async def owe(self, step: str, message: str) -> None:
+    async def mark_unfinished(self, step: str, message: str) -> None:
         """Show `message` on the host until `step` has succeeded. Call this before making the change."""
         await self.fleet.change(lambda change: unfinished_steps.put(change.db, self.host_id, step, message))
 

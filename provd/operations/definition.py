@@ -40,7 +40,7 @@ class Definition:
     """Also after a cancellation."""
     explain: Callable[[Context, Reason], Reason] = lambda _, reason: reason
     """Completes the reason of a failure or cancellation, after the clean-up."""
-    names_leftovers: bool = True
+    names_unfinished_steps: bool = True
     """A failure lists the unfinished steps of the host. False: this kind leaves none."""
     warns: bool = False
     """What its steps return is a warning in its result, although it has succeeded."""

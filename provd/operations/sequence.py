@@ -94,7 +94,7 @@ class Sequencer:
         left += _left_by(context, skipped)
         owed = context.fleet.store.read(lambda db: unfinished_steps.of(db, context.host_id))
         said = context.fleet.store.read(lambda db: _step_in_cause(db, operation, outcome))
-        if KINDS[operation.kind].names_leftovers:
+        if KINDS[operation.kind].names_unfinished_steps:
             left += [one.message for one in owed if one.step != said]
         advice = [RETRY] if can_retry(context) else []
         reason = evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])

@@ -48,8 +48,8 @@ def restore(backup: Path, database: Path, *, original: Path | None = None) -> Se
         cause = exc.__cause__ if isinstance(exc.__cause__, sqlite3.Error) else exc
         raise StoreError(f"cannot restore {original or backup}: {cause}") from exc
     finally:
-        for leftover in _files(new):
-            leftover.unlink(missing_ok=True)
+        for unfinished_step in _files(new):
+            unfinished_step.unlink(missing_ok=True)
     return paused
 
 

@@ -6,7 +6,7 @@ A step saves a leftover before it changes anything, so that no crash can lose it
 from collections.abc import Iterable, Mapping
 
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.steps import Leftover
+from provd.domain.steps import UnfinishedStep
 from provd.store.database import Db
 from provd.store.updates import version_lags
 
@@ -76,9 +76,11 @@ def resolve(db: Db, host_id: HostId, step: str) -> None:
         db.execute("DELETE FROM suspended_jobs WHERE host_id = ?", (host_id,))
 
 
-def of(db: Db, host_id: HostId) -> list[Leftover]:
+def of(db: Db, host_id: HostId) -> list[UnfinishedStep]:
     rows = db.execute("SELECT * FROM leftovers WHERE host_id = ? ORDER BY rowid", (host_id,))
-    return [Leftover(step=row["step"], message=f"{row['message']} {row['failure']}".strip()) for row in rows]
+    return [
+        UnfinishedStep(step=row["step"], message=f"{row['message']} {row['failure']}".strip()) for row in rows
+    ]
 
 
 def steps(db: Db, host_id: HostId) -> frozenset[str]:
@@ -159,22 +161,22 @@ def guests_set_aside(db: Db) -> frozenset[tuple[str, int]]:
     return frozenset((row["hostname"], int(row["step"].removeprefix(_SET_ASIDE))) for row in rows)
 
 
-def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
+def mark_guests_unfinished(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
     """`step` is `START_AGAIN` or `START_GUESTS` with IDs, or `RETURN_TO_HA` with services."""
     db.executemany(
         "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names]
     )
-    if owed := ", ".join(owed_guests(db, host_id, step)):
+    if owed := ", ".join(unfinished_guests(db, host_id, step)):
         put(db, host_id, step, f"{_OWED[step]}: {owed}.")
 
 
-def owe_only(db: Db, host_id: HostId, step: str, vmids: Iterable[int]) -> None:
+def mark_only_unfinished(db: Db, host_id: HostId, step: str, vmids: Iterable[int]) -> None:
     """These guests replace those that `step` had to start."""
     resolve(db, host_id, step)
-    owe_guests(db, host_id, step, map(str, vmids))
+    mark_guests_unfinished(db, host_id, step, map(str, vmids))
 
 
-def owed_guests(db: Db, host_id: HostId, step: str) -> list[str]:
+def unfinished_guests(db: Db, host_id: HostId, step: str) -> list[str]:
     query = "SELECT name FROM owed_guests WHERE host_id = ? AND step = ? ORDER BY CAST(name AS INT), name"
     return [row["name"] for row in db.execute(query, (host_id, step))]
 

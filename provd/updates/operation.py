@@ -51,12 +51,12 @@ def _if_restarted(*steps: Step) -> list[Step]:
     return [evolve(step, when=lambda _: False) for step in steps]
 
 
-def _if_owed(step: Step) -> Step:
+def _if_unfinished(step: Step) -> Step:
     """A member that an operator has put into maintenance stays there."""
     return evolve(step, when=lambda it: it.options.drain and step.name in it.owed)
 
 
-def _always_if_owed(step: Step) -> Step:
+def _always_if_unfinished(step: Step) -> Step:
     return evolve(step, when=lambda it: step.name in it.owed)
 
 
@@ -81,14 +81,14 @@ _RESTARTING = (
         [
             *_if_restarted(reboot.CHECK_KERNEL),
             verify.VERIFY_NODE,
-            _always_if_owed(shutdown.START_AGAIN),
-            _always_if_owed(fencing.ARM_HA),
-            _if_owed(ceph.END_NOOUT),
-            _if_owed(replication.RESUME_REPLICATION),
-            _if_owed(guests.END_MAINTENANCE_AND_WAIT),
-            _always_if_owed(shutdown.RETURN_TO_HA),
-            _if_owed(guests.RETURN_GUESTS),
-            _if_owed(ceph.WAIT_FOR_CEPH),
+            _always_if_unfinished(shutdown.START_AGAIN),
+            _always_if_unfinished(fencing.ARM_HA),
+            _if_unfinished(ceph.END_NOOUT),
+            _if_unfinished(replication.RESUME_REPLICATION),
+            _if_unfinished(guests.END_MAINTENANCE_AND_WAIT),
+            _always_if_unfinished(shutdown.RETURN_TO_HA),
+            _if_unfinished(guests.RETURN_GUESTS),
+            _if_unfinished(ceph.WAIT_FOR_CEPH),
             old_kernels.REMOVE_KERNELS,
             result.RECORD_RESULT,
         ],
@@ -156,12 +156,12 @@ RETURN = Definition(
             [
                 prepare.WAIT_FOR_TURN,
                 verify.VERIFY_NODE,
-                _if_owed(ceph.END_NOOUT),
-                _if_owed(replication.RESUME_REPLICATION),
+                _if_unfinished(ceph.END_NOOUT),
+                _if_unfinished(replication.RESUME_REPLICATION),
                 evolve(guests.END_MAINTENANCE_AND_WAIT, when=_was_drained),
                 move.GO_BACK,
                 *restore.STEPS,
-                _if_owed(guests.RETURN_GUESTS),
+                _if_unfinished(guests.RETURN_GUESTS),
                 evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
             ],
         )

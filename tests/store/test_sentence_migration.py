@@ -52,7 +52,7 @@ def test_guests_that_have_to_start(db, message, owed):
     insert(db, "leftovers", host_id=1, step="start_guests", message=message, failure="Guest 7 failed: 8, 9.")
     before = unfinished_steps.of(db, 1)
     migrate(db, migrations())
-    assert unfinished_steps.owed_guests(db, 1, "start_guests") == owed
+    assert unfinished_steps.unfinished_guests(db, 1, "start_guests") == owed
     assert unfinished_steps.of(db, 1) == before
 
 

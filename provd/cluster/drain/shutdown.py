@@ -25,28 +25,32 @@ POLL_SECONDS = 2.0
 
 
 def _owed(context: Context, step: Step) -> Sequence[str]:
-    return context.fleet.store.read(lambda db: unfinished_steps.owed_guests(db, context.host_id, step.name))
+    return context.fleet.store.read(
+        lambda db: unfinished_steps.unfinished_guests(db, context.host_id, step.name)
+    )
 
 
-def owed_starts(context: Context) -> frozenset[int]:
+def unfinished_starts(context: Context) -> frozenset[int]:
     return frozenset(map(int, _owed(context, START_AGAIN)))
 
 
-async def _owe_only(context: Context, vmids: frozenset[int]) -> None:
+async def _mark_only_unfinished(context: Context, vmids: frozenset[int]) -> None:
     await context.fleet.change(
-        lambda change: unfinished_steps.owe_only(change.db, context.host_id, START_AGAIN.name, vmids)
+        lambda change: unfinished_steps.mark_only_unfinished(
+            change.db, context.host_id, START_AGAIN.name, vmids
+        )
     )
 
 
 async def _left_off(context: Context) -> frozenset[int]:
     """By an earlier operation. A guest that has run since is the owner's business again."""
-    owed = owed_starts(context)
+    owed = unfinished_starts(context)
     return owed and owed - (await restart_of(context).progress()).started
 
 
-async def owe_start(context: Context, vmids: frozenset[int]) -> frozenset[int]:
+async def mark_start_unfinished(context: Context, vmids: frozenset[int]) -> frozenset[int]:
     """Returns them with those that an earlier attempt has left off."""
-    await _owe_only(context, owed := vmids | await _left_off(context))
+    await _mark_only_unfinished(context, owed := vmids | await _left_off(context))
     return owed
 
 
@@ -59,7 +63,9 @@ async def _leave_ha(context: Context) -> str:
 async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
     if sids:
         await context.fleet.change(
-            lambda change: unfinished_steps.owe_guests(change.db, context.host_id, RETURN_TO_HA.name, sids)
+            lambda change: unfinished_steps.mark_guests_unfinished(
+                change.db, context.host_id, RETURN_TO_HA.name, sids
+            )
         )
     for sid in (owed := _owed(context, RETURN_TO_HA)):
         await context.services.admin.run(ignore_command(sid))
@@ -77,9 +83,11 @@ async def _return_to_ha(context: Context) -> str:
     if not (sids := _owed(context, RETURN_TO_HA)):
         return "there are none"
     try:
-        if context.owes(steps.END_MAINTENANCE.name) or not await steps.has_left_maintenance(context):
+        if context.has_unfinished(steps.END_MAINTENANCE.name) or not await steps.has_left_maintenance(
+            context
+        ):
             raise ClusterFailed(f"{context.node} is still in HA maintenance")
-        if context.owes(unfinished_steps.BRING_BACK):
+        if context.has_unfinished(unfinished_steps.BRING_BACK):
             raise ClusterFailed("its guests are not all back")
         if (await restart_of(context).progress()).is_busy:  # HA would stop them hard.
             raise ClusterFailed(f"{context.node} still shuts its guests down, or starts them")
@@ -93,8 +101,10 @@ async def _return_to_ha(context: Context) -> str:
 
 
 async def _undo_leave(context: Context) -> None:
-    is_early = context.owes(steps.END_MAINTENANCE.name) or context.owes(unfinished_steps.BRING_BACK)
-    if context.owes(RETURN_TO_HA.name) and not is_early:
+    is_early = context.has_unfinished(steps.END_MAINTENANCE.name) or context.has_unfinished(
+        unfinished_steps.BRING_BACK
+    )
+    if context.has_unfinished(RETURN_TO_HA.name) and not is_early:
         with suppress(Incomplete):  # The leftover stays.
             await _return_to_ha(context)
             await context.resolve(RETURN_TO_HA.name)
@@ -106,7 +116,7 @@ def _leave_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _start_again(context: Context) -> str:
-    if not (wanted := owed_starts(context)):
+    if not (wanted := unfinished_starts(context)):
         return "none was shut down"
     problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
     with trio.move_on_after(autostart.START_SECONDS):
@@ -140,7 +150,7 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
         patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
         said = await patient.start_guests(off)
         off -= await restart.running_guests()
-    await _owe_only(context, off)
+    await _mark_only_unfinished(context, off)
     return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 

@@ -28,11 +28,13 @@ def _moves(it: Situation) -> bool:
 async def _start_maintenance(context: Context) -> None:
     await context.services.gate.wait_for_tasks(context)
     await context.services.gate.require_safe_drain(context)
-    if not context.owes(END_MAINTENANCE.name):
+    if not context.has_unfinished(END_MAINTENANCE.name):
         services = await context.services.admin.services_on(context.node, context.password)
         moving = ", ".join(service.sid for service in services if not service.stays)
         effect = f", so HA keeps {moving} on other nodes" if moving else ""
-        await context.owe(END_MAINTENANCE.name, f"It is in {'HA ' * bool(moving)}maintenance{effect}.")
+        await context.mark_unfinished(
+            END_MAINTENANCE.name, f"It is in {'HA ' * bool(moving)}maintenance{effect}."
+        )
     await context.services.leave.drain(context)
 
 
@@ -99,7 +101,7 @@ async def _end_maintenance_and_wait(context: Context) -> str:
 
 async def _undo_maintenance(context: Context) -> None:
     """HA accepts no command for a node that has left."""
-    if context.owes(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
+    if context.has_unfinished(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
         await _end_maintenance(context)
         await context.resolve(END_MAINTENANCE.name)
 

@@ -33,7 +33,7 @@ async def too_old_for(context: Context, guest: Guest) -> str:
             return ""
         reason = f"it has the machine type {machine}, and {reason}"
     await record_lags(context, behind)
-    if not context.owes(MATCH_VERSIONS.name):
+    if not context.has_unfinished(MATCH_VERSIONS.name):
         message = f"It has older packages than {guest.node}: {', '.join(map(str, behind))}."
         await context.fleet.change(
             lambda change: unfinished_steps.put_failure(
@@ -45,7 +45,7 @@ async def too_old_for(context: Context, guest: Guest) -> str:
 
 def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
     """provd has reported these very versions, and the owner has dismissed the leftover since."""
-    if context.owes(MATCH_VERSIONS.name):
+    if context.has_unfinished(MATCH_VERSIONS.name):
         return False
     store, host_id = context.fleet.store, context.host_id
     installed = store.read(lambda db: steps.last_planned(db, host_id, *BEGIN_A_SYSTEM))

@@ -112,7 +112,7 @@ class GuestActions:
         """None also if provd has taken it from HA, and gives it back later."""
         context, service = self.context, look.view.service(self.order.vmid)
         taken = context.fleet.store.read(
-            lambda db: unfinished_steps.owed_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
+            lambda db: unfinished_steps.unfinished_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
         )
         return None if service and service.state == "ignored" and service.sid in taken else service
 

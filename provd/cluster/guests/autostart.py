@@ -43,9 +43,9 @@ done
 """
 
 
-async def owe_start(context: Context) -> None:
+async def mark_start_unfinished(context: Context) -> None:
     """Call this at the join, so that the guests are not forgotten if the operation ends early."""
-    if context.owes(START_GUESTS.name):  # That was about the system before this one.
+    if context.has_unfinished(START_GUESTS.name):  # That was about the system before this one.
         await context.resolve(START_GUESTS.name)
     if not context.plans(START_GUESTS.name) or _is_replaced(context):
         return
@@ -53,22 +53,24 @@ async def owe_start(context: Context) -> None:
         with trio.fail_after(LIST_SECONDS):
             guests = await _starting_at_boot(context)
     except (ClusterFailed, SshFailed, trio.TooSlowError):
-        await context.owe(START_GUESTS.name, _ALL_OWED)
+        await context.mark_unfinished(START_GUESTS.name, _ALL_OWED)
     else:
-        await _owe(context, (one.vmid for one in guests))
+        await _mark_unfinished(context, (one.vmid for one in guests))
 
 
-async def _owe(context: Context, vmids: Iterable[int]) -> None:
+async def _mark_unfinished(context: Context, vmids: Iterable[int]) -> None:
     if owed := list(vmids):
         await context.fleet.change(
-            lambda change: unfinished_steps.owe_only(change.db, context.host_id, START_GUESTS.name, owed)
+            lambda change: unfinished_steps.mark_only_unfinished(
+                change.db, context.host_id, START_GUESTS.name, owed
+            )
         )
 
 
 def _owed(context: Context) -> frozenset[int] | None:
     """None: provd has not listed them."""
     owed = context.fleet.store.read(
-        lambda db: unfinished_steps.owed_guests(db, context.host_id, START_GUESTS.name)
+        lambda db: unfinished_steps.unfinished_guests(db, context.host_id, START_GUESTS.name)
     )
     return frozenset(map(int, owed)) or None
 
@@ -100,7 +102,7 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
     guests = await _wanted(context)
     if not guests:
         return "", []
-    await _owe(context, (one.vmid for one in guests))
+    await _mark_unfinished(context, (one.vmid for one in guests))
     # The members do not change any more, and other hosts must not wait for guests.
     await context.services.membership_lock.release(context.operation)
     lacking = await _wait_for_needs(context, guests)
@@ -110,7 +112,7 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
     started = ", ".join(str(one.vmid) for one in ready if one.vmid not in problems)
     for vmid in sorted(restore_steps.given_up(context) & problems.keys()):
         await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
-    await _owe(context, problems)
+    await _mark_unfinished(context, problems)
     if started:
         await context.report(Event.GUEST_STARTED, f"started the guests that start at boot: {started}")
     return started, list(problems.values())
@@ -184,7 +186,7 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if context.owes(START_GUESTS.name):
+    if context.has_unfinished(START_GUESTS.name):
         first = "mark it as ready and " if context.has_temporary_key else ""
         yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
 

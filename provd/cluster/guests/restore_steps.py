@@ -60,11 +60,11 @@ def given_up(context: Context) -> frozenset[int]:
     return context.fleet.store.read(read)
 
 
-async def owe_given_up(context: Context) -> None:
+async def list_discarded_guests(context: Context) -> None:
     """They get the same list and actions as after a replacement. Those need provd's SSH key."""
     vmids = ", ".join(map(str, sorted(context.safeguards.given_up)))
     if vmids and context.services.admin.key is not None:
-        await context.owe(
+        await context.mark_unfinished(
             RESTORE_GUESTS.name, f"These guests were given up, and have not been checked: {vmids}."
         )
         await context.include(RESTORE_GUESTS.name)

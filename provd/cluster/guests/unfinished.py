@@ -29,7 +29,7 @@ UNDO_SECONDS = 10.0
 async def announce(context: Context) -> None:
     """Before a guest moves for a restore."""
     name = context.host.hostname
-    await context.owe(
+    await context.mark_unfinished(
         SETTLE_RESCUE.name,
         "A restore of one of its guests has begun on another node, and provd has not seen its end. "
         f"`provd host rescue {name}` continues. If {name} runs again, `provd host repair {name}` cleans up.",
@@ -94,7 +94,7 @@ async def settle_all(context: Context, *, waits_for: Collection[int] | None = No
             return f"guest {move.guest.vmid} may be half restored on {move.target}: {exc}"
         return ""
 
-    if not context.owes(SETTLE_RESCUE.name):
+    if not context.has_unfinished(SETTLE_RESCUE.name):
         return ""
     try:
         left = "; ".join(filter(None, await each(attempt, await read(context))))
@@ -108,7 +108,7 @@ async def settle_all(context: Context, *, waits_for: Collection[int] | None = No
 async def _repair(context: Context) -> None:
     if left := await settle_all(context, waits_for=()):
         raise Incomplete(left)
-    if context.owes(SETTLE_RESCUE.name):
+    if context.has_unfinished(SETTLE_RESCUE.name):
         raise Incomplete("a restore still runs. Wait for its end or stop its task, and repair the host again")
 
 

@@ -38,21 +38,23 @@ def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:
     return [*died, *(server for one in sitting.values() if one.ran for server in one.serves)]
 
 
-def owe_servers(db: Db, host_id: HostId, servers: Sequence[Server]) -> None:
+def mark_servers_unfinished(db: Db, host_id: HostId, servers: Sequence[Server]) -> None:
     for step, is_network in ((START_NETWORK, True), (START_SERVERS, False)):
         if names := [str(one) for one in servers if (one.role in NETWORK) is is_network]:
             unfinished_steps.put(db, host_id, step, f"It still needs {' and '.join(dict.fromkeys(names))}.")
 
 
 def awaited_mounts(context: Context) -> frozenset[str]:
-    servers = dead_servers(context) if context.owes(START_SERVERS) else ()
+    servers = dead_servers(context) if context.has_unfinished(START_SERVERS) else ()
     return frozenset(one.path for one in servers if one.path)
 
 
 async def why_cut_off(context: Context) -> str:
     """Empty: apt can try. A second name server or a spare router may do the job of the guest."""
     servers = (
-        [one for one in dead_servers(context) if one.role in NETWORK] if context.owes(START_NETWORK) else []
+        [one for one in dead_servers(context) if one.role in NETWORK]
+        if context.has_unfinished(START_NETWORK)
+        else []
     )
     if not servers:
         return ""
@@ -76,7 +78,7 @@ async def reaches_repository(run: Callable[[str], Awaitable[Completed]]) -> bool
 
 
 async def downloads_wait(context: Context) -> bool:
-    return (context.owes(CATCH_UP) and context.plans(CATCH_UP)) or bool(await why_cut_off(context))
+    return (context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)) or bool(await why_cut_off(context))
 
 
 async def wait_for_uplink(context: Context) -> None:

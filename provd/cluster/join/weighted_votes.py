@@ -20,12 +20,14 @@ from provd.store.host_os import config_backup
 NAME = "restore_votes"
 
 
-async def owe_votes(context: Context) -> None:
+async def mark_votes_unfinished(context: Context) -> None:
     """List the votes as an unfinished step, if the host is about to join with fewer than it had."""
     membership = context.membership
     if membership.votes_to_join < membership.votes:
         await context.include(NAME)
-        await context.owe(NAME, f"It has not got its {membership.votes} votes in the cluster back yet.")
+        await context.mark_unfinished(
+            NAME, f"It has not got its {membership.votes} votes in the cluster back yet."
+        )
 
 
 def own_votes(db: Db, host_id: HostId, present: int) -> int:

@@ -119,12 +119,12 @@ class LastNode:
         """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
         saved, revoked = await self._read(context)
         if held := " ".join(held_back(saved)):
-            await context.owe(HELD_BACK, held)
+            await context.mark_unfinished(HELD_BACK, held)
         await require_others_off(context, self.revival)
         await _require_old_system_off(context)
         if refused := await self._write(context, saved, revoked, links or (ssh.address,)):
             held = f"/etc/pve did not take {listed(refused, 20)}. Copies are in /{REFUSED}. {held}".rstrip()
-            await context.owe(HELD_BACK, held)
+            await context.mark_unfinished(HELD_BACK, held)
         member = KnownNode(
             name=context.node,
             address=str(ssh.address),

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import look_again
-from provd.cluster.guests.restore_steps import owe_given_up
+from provd.cluster.guests.restore_steps import list_discarded_guests
 from provd.cluster.leave.leave import ENABLE_SERVICES
 from provd.cluster.ok_to_stop.gate import stop_request_of
 from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
@@ -95,7 +95,7 @@ async def _leave(context: Context) -> str:
 async def _leave_offline(context: Context) -> None:
     if context.must_leave:
         await context.services.leave.leave_when_offline(await context.with_password())
-    await owe_given_up(context)
+    await list_discarded_guests(context)
 
 
 async def _leave_for_good(context: Context) -> None:

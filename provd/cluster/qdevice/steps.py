@@ -17,7 +17,7 @@ async def plan_connection(context: Context) -> None:
         if not await connect.is_configured(context.run):
             return
     await context.include(CONNECT_QDEVICE.name)
-    await context.owe(
+    await context.mark_unfinished(
         CONNECT_QDEVICE.name, "It does not get the vote of the QDevice, so no other node may fail."
     )
 

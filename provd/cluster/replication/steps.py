@@ -67,7 +67,9 @@ async def _enable(context: Context) -> None:
 
 def _can_undo(context: Context) -> bool:
     return (
-        context.owes(RESUME_REPLICATION.name) and not context.has_left and context.host.state not in ANSWERED
+        context.has_unfinished(RESUME_REPLICATION.name)
+        and not context.has_left
+        and context.host.state not in ANSWERED
     )
 
 
@@ -81,7 +83,7 @@ async def _undo(context: Context) -> None:
 def _on_cancel(context: Context) -> Iterator[str]:
     if _can_undo(context):
         yield f"provd enables the replication to {context.node} again."
-    elif context.owes(RESUME_REPLICATION.name):
+    elif context.has_unfinished(RESUME_REPLICATION.name):
         yield f"Replication to {context.node} may stay suspended until you repair or rebuild it."
 
 
@@ -95,7 +97,7 @@ async def _resume(context: Context) -> str:
         raise context.incomplete(Event.CLUSTER_REPLICATION, message) from exc
     if not jobs:
         return NO_JOBS
-    await context.owe(RESUME_REPLICATION.name, "Replication to it is enabled, but not complete.")
+    await context.mark_unfinished(RESUME_REPLICATION.name, "Replication to it is enabled, but not complete.")
     failures = []
     for job in jobs:
         await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")

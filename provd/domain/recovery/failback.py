@@ -37,7 +37,7 @@ class RemovedJob:
 
 
 @frozen(kw_only=True)
-class Owed:
+class PendingUndo:
     """What a return has to put back. It is saved before the change."""
 
     services: tuple[Line, ...] = ()
@@ -72,7 +72,7 @@ class RescuedGuest:
     """False: it belongs to another node, so only its volumes count."""
     comes_from: str = ""
     """The node on which its return has begun."""
-    owed: Owed = Owed()
+    owed: PendingUndo = PendingUndo()
     is_swap: bool = False
     """It has returned before. This record only holds `owed` while it gets an old volume."""
 

@@ -69,7 +69,9 @@ async def _match(context: Context) -> str:
     except ClusterFailed as exc:
         error = exc
     message = f"provd could not compare the packages of {context.node} with those of the cluster: {error}"
-    if context.owes(MATCH_VERSIONS.name):  # apt may have left a system that must not restart or join.
+    if context.has_unfinished(
+        MATCH_VERSIONS.name
+    ):  # apt may have left a system that must not restart or join.
         raise UpdateFailed(message) from error
     if context.revival is not None:  # A repair has no other node to compare it with.
         wanted, _ = await _read_wanted(context)
@@ -79,7 +81,7 @@ async def _match(context: Context) -> str:
 
 async def _catch_up(context: Context) -> str:
     has_begun, obstacles = False, []
-    if context.owes(MATCH_VERSIONS.name):
+    if context.has_unfinished(MATCH_VERSIONS.name):
         if has_begun := await packages.has_started(context):
             obstacles = await _follow(context)
         else:
@@ -197,7 +199,7 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
         await context.report(Event.UPDATE_NOTE, f"the update removes {removed}", Level.WARNING)
     if not context.has_temporary_key:  # Packages restart corosync and pve-cluster.
         await context.services.membership_lock.acquire(context.operation)
-    await context.owe(MATCH_VERSIONS.name, UNFINISHED)
+    await context.mark_unfinished(MATCH_VERSIONS.name, UNFINISHED)
     await packages.start(context, plan.found, limited=plan.limited)
     return True, [*obstacles, *await _follow(context)]
 
@@ -287,7 +289,7 @@ def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) ->
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if context.owes(MATCH_VERSIONS.name):
+    if context.has_unfinished(MATCH_VERSIONS.name):
         yield packages.RUNS_ON.format(node=context.node)
 
 

@@ -33,8 +33,8 @@ async def _stop(context: Context) -> str:
     async with context.services.admin.open_node(node) as session:
         if osds and not services.release:
             raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
-        await context.owe(START_CEPH.name, "Its Ceph services are stopped.")
-        await context.owe(END_NOOUT.name, NOOUT_IS_SET)
+        await context.mark_unfinished(START_CEPH.name, "Its Ceph services are stopped.")
+        await context.mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
         await ceph.stop_ceph(session.run, osds)
     await context.report(Event.PROFILE_APPLIED, f"Ceph runs without {node} and does not move its data")
     return "its OSDs stay on their disks"
@@ -47,7 +47,7 @@ async def until_ceph_agrees(context: Context) -> Sequence[str]:
 
 
 async def _end_noout(context: Context) -> None:
-    if not context.owes(END_NOOUT.name):
+    if not context.has_unfinished(END_NOOUT.name):
         return
     try:
         await context.services.admin.run(ceph.end_noout_command(context.node))
@@ -82,11 +82,15 @@ async def _undo_stop(context: Context) -> str | None:
 
 
 def _can_restart(context: Context) -> bool:
-    return context.owes(START_CEPH.name) and not context.has_left and context.host.state not in ANSWERED
+    return (
+        context.has_unfinished(START_CEPH.name)
+        and not context.has_left
+        and context.host.state not in ANSWERED
+    )
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if context.owes(END_NOOUT.name):
+    if context.has_unfinished(END_NOOUT.name):
         yield (
             f"provd clears `noout` for {context.node}. If its OSDs do not come back, Ceph copies their data "
             "to other OSDs."
@@ -103,7 +107,9 @@ async def _start(context: Context) -> str:
     else:
         await context.include(WAIT_FOR_CEPH.name)
         if context.plans(WAIT_FOR_CEPH.name):
-            await context.owe(WAIT_FOR_CEPH.name, "Ceph has not confirmed that it is healthy again.")
+            await context.mark_unfinished(
+                WAIT_FOR_CEPH.name, "Ceph has not confirmed that it is healthy again."
+            )
         step = ceph_step(context.services.profiles.of(context.host), services)
         result = await take_steps(context, context.run, [step])
     await context.resolve(END_NOOUT.name)
@@ -112,7 +118,7 @@ async def _start(context: Context) -> str:
 
 async def _wait(context: Context) -> str:
     try:
-        if context.owes(START_CEPH.name):
+        if context.has_unfinished(START_CEPH.name):
             raise ProfileFailed(f"Ceph cannot recover until the services of {context.node} run")
         health = await until_healthy(context.run, partial(context.report, Event.OPERATION_WAITS))
     except ProfileFailed as exc:

@@ -106,7 +106,11 @@ async def _unpin(context: Context) -> None:
     pinned = context.snapshot
     if pinned is None or pinned.operation_id != context.operation.id:
         return
-    if context.host.state in ANSWERED or context.owes(START_CEPH.name) or context.owes(RESTORE_VOTES.name):
+    if (
+        context.host.state in ANSWERED
+        or context.has_unfinished(START_CEPH.name)
+        or context.has_unfinished(RESTORE_VOTES.name)
+    ):
         return
     if await context.services.leave.is_listed(context):
         await context.fleet.change(lambda change: config_backup.unpin(change.db, context.host_id))

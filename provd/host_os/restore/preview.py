@@ -32,7 +32,7 @@ LOST_NAME_SERVERS = "name servers that need a service of the old system"
 
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
 """The name of such a directory would not tell what is in it."""
-_NO_LEFTOVER = re.compile(r"(?!lib|(proxmox|pve|linux)-(kernel|headers|image)-)")
+_NO_UNFINISHED_STEP = re.compile(r"(?!lib|(proxmox|pve|linux)-(kernel|headers|image)-)")
 """apt removes old libraries and kernels on every system."""
 
 FEW = 10
@@ -284,7 +284,7 @@ def _packages(plan: Plan, release: str, found: Forecast) -> None:
     _add(
         found.changes,
         "removed packages, which return if the installer has them",
-        filter(_NO_LEFTOVER.match, removed),
+        filter(_NO_UNFINISHED_STEP.match, removed),
     )
 
 

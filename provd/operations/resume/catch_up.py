@@ -52,10 +52,12 @@ async def note_departure(context: Context) -> None:
     if context.operation.kind is Kind.REBUILD and departure is not None and departure.stage is Stage.ASKED:
         with suppress(ClusterFailed):
             if (await read_cluster(context)).node(context.node) is None:
-                await context.fleet.change(partial(_owe_settings, context, context.safeguards.ceph))
+                await context.fleet.change(
+                    partial(_mark_restore_unfinished, context, context.safeguards.ceph)
+                )
 
 
-def _owe_settings(context: Context, runs_ceph: bool, change: Change) -> None:
+def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) -> None:
     db, host_id = change.db, context.host_id
     departures.set_stage(db, context.operation.id, Stage.LEFT)
     pinned, latest = config_backup.pinned(db, host_id), config_backup.latest(db, host_id)

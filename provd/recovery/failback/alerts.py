@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 from datetime import timedelta
 
 from provd.domain.hosts import HostId
-from provd.domain.recovery.failback import Owed
+from provd.domain.recovery.failback import PendingUndo
 from provd.domain.text.wording import counted
 from provd.monitoring.health.alerts import Concern, Finding, Unseen, on_page
 from provd.store import hosts, operations
@@ -21,7 +21,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             yield from (Unseen(name=one, subject=name) for one in ("return", "old_volumes"))
             continue
         if guests:
-            owed = [str(one.owed) for one in guests.values() if one.owed != Owed()]
+            owed = [str(one.owed) for one in guests.values() if one.owed != PendingUndo()]
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
             yield Concern(
                 name="return",

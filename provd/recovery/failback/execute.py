@@ -12,7 +12,7 @@ from provd.cluster.guests import temporary_options, unfinished
 from provd.domain.activity import Event
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
-from provd.domain.recovery.failback import Owed, RescuedGuest, Spare
+from provd.domain.recovery.failback import PendingUndo, RescuedGuest, Spare
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.commands.leave import STILL_RUNS
@@ -194,7 +194,11 @@ class GuestFailback:
                 db,
                 host_id,
                 evolve(
-                    planned_failback.guest, left=tuple(waiting), volumes=later, comes_from="", owed=Owed()
+                    planned_failback.guest,
+                    left=tuple(waiting),
+                    volumes=later,
+                    comes_from="",
+                    owed=PendingUndo(),
                 ),
             )
         if (

@@ -11,7 +11,7 @@ from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
-from provd.domain.recovery.failback import Owed, RescuedGuest, ReturnOrders, Spare
+from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrders, Spare
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
@@ -132,13 +132,13 @@ async def _return(context: Context) -> str:
 
 async def _undo(context: Context) -> None:
     for one in _records(context).values():
-        if one.owed != Owed() or one.is_swap:
+        if one.owed != PendingUndo() or one.is_swap:
             with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
                 await Surroundings(context, one.vmid).put_back()
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
-    if not (left := [str(one.owed) for one in _records(context).values() if one.owed != Owed()]):
+    if not (left := [str(one.owed) for one in _records(context).values() if one.owed != PendingUndo()]):
         return reason
     advice = f"To put that right: `provd host return {context.host.hostname}`."
     return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, advice])
@@ -161,6 +161,6 @@ FAILBACK = Definition(
     phases=[Phase(State.READY, RETURN_RESCUED.title, [RETURN_RESCUED])],
     on_start=_start,
     explain=_explain,
-    names_leftovers=False,
+    names_unfinished_steps=False,
     warns=True,
 )

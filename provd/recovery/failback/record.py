@@ -11,7 +11,7 @@ from provd.domain.errors import Conflict, NotFound
 from provd.domain.guests.recovery_options import GONE, GuestRemains, Place
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
-from provd.domain.recovery.failback import OldVolume, Owed, RescuedGuest, Spare
+from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest, Spare
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.failback.collect import Look
@@ -87,7 +87,7 @@ def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
         left=tuple(line for line in guest.left if line not in lines),
         volumes=tuple(one for one in guest.volumes if one.name not in used),
     )
-    if guest.left or guest.owed != Owed():
+    if guest.left or guest.owed != PendingUndo():
         failback.put(db, host_id, guest)
     else:
         failback.release(db, host_id, guest)
@@ -146,7 +146,7 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
         raise NotFound(f"guest {vmid} does not wait for a return to {name}")
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
-    owed = f". {guest.owed}" if guest.owed != Owed() else ""
+    owed = f". {guest.owed}" if guest.owed != PendingUndo() else ""
     message = f"{by} lets the rescued guest {vmid} stay as it is{lines}{owed}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 

@@ -11,7 +11,7 @@ from provd.cluster.infrastructure_guests.wait import wait_until_answers
 from provd.cluster.replication import commands as replication
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.recovery.failback import Owed, RemovedJob, RescuedGuest
+from provd.domain.recovery.failback import PendingUndo, RemovedJob, RescuedGuest
 from provd.domain.recovery.paused_replication import PausedJob
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
@@ -58,7 +58,7 @@ class Surroundings:
         clients = [
             look.configs[vmid] for vmid in planned_failback.clients if await self._runs(look.configs[vmid])
         ]
-        owed = Owed(services=tuple(states.items()), clients=tuple(one.vmid for one in clients))
+        owed = PendingUndo(services=tuple(states.items()), clients=tuple(one.vmid for one in clients))
         comes_from = self.record.comes_from if node == look.home.node else node
         await self._save(evolve(self.record, owed=owed, comes_from=comes_from))
         for sid in states:
@@ -92,8 +92,8 @@ class Surroundings:
             raise failure
         if record.is_swap:
             await context.fleet.change(lambda it: failback.forget(it.db, context.host_id, self.vmid))
-        elif record.owed != Owed():
-            await self._save(evolve(self.record, owed=Owed()))
+        elif record.owed != PendingUndo():
+            await self._save(evolve(self.record, owed=PendingUndo()))
 
     async def wait_for_server(self, vmid: int, node: str) -> str:
         """Returns why a storage that this guest serves does not answer on `node`."""
@@ -141,7 +141,7 @@ class Surroundings:
         context = self.context
         home = (await context.services.admin.cluster(None)).node(context.host.hostname)
         if home is not None and (guest := await self.stored(self.vmid)) is not None:
-            was_enabled = context.owes(unfinished_steps.set_aside_step(self.vmid))
+            was_enabled = context.has_unfinished(unfinished_steps.set_aside_step(self.vmid))
             paused = PausedJob(
                 id=job.next_id,
                 target=home.name,

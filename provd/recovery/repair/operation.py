@@ -121,9 +121,9 @@ def _start_repair(
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
-def _if_owed(step: Step) -> Step:
+def _if_unfinished(step: Step) -> Step:
     if step in start_servers.STEPS:
-        return evolve(step, when=start_servers.owes_servers)
+        return evolve(step, when=start_servers.has_unfinished_servers)
     if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
         return evolve(step, when=lambda it: step.name in it.owed or it.options.only is not None)
     causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
@@ -136,7 +136,7 @@ def _repair_steps() -> Iterator[Step]:
     for step in REPAIRS:
         if step.name == guests.END_MAINTENANCE.name:
             yield evolve(verify.VERIFY_NODE, when=lambda situation: bool(returning & situation.owed))
-        yield _if_owed(step)
+        yield _if_unfinished(step)
 
 
 def _if_whole(step: Step) -> Step:

@@ -108,7 +108,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
         )
     for step in (RESTORE_GUESTS, uplink.START_NETWORK, uplink.START_SERVERS):
         unfinished_steps.resolve(db, context.host_id, step)  # Only the last request counts.
-    uplink.owe_servers(db, context.host_id, replacement.servers)
+    uplink.mark_servers_unfinished(db, context.host_id, replacement.servers)
     asked = ", ".join(str(one.vmid) for one in replacement.restores)
     message = f"These guests are to be restored: {asked}." if asked else "Its guests have not been checked."
     unfinished_steps.put(db, context.host_id, RESTORE_GUESTS, message)
@@ -150,7 +150,9 @@ def _has_switched_key(context: Context) -> bool:
     """Whether this operation may have locked the old system out."""
     former = _former(context)
     was_locked_out = former is not None and replace.LOCKED_OUT in former.leftovers
-    return context.has_done(RENEW_KEY.name) or (context.owes(replace.LOCKED_OUT) and not was_locked_out)
+    return context.has_done(RENEW_KEY.name) or (
+        context.has_unfinished(replace.LOCKED_OUT) and not was_locked_out
+    )
 
 
 def _former(context: Context) -> FormerHost | None:
@@ -240,7 +242,7 @@ async def _record_lockout(context: Context) -> str:
             "Its old system is locked out by a new corosync key, but the cluster still lists the node. "
             f"Keep that system off, and finish with `provd host replace {context.host.hostname}`."
         )
-        await context.owe(replace.LOCKED_OUT, message)
+        await context.mark_unfinished(replace.LOCKED_OUT, message)
     return obstacle
 
 
@@ -251,11 +253,11 @@ async def _renew_key(context: Context) -> str:
     if obstacle := await _runs_again(context):
         raise CannotInstall(obstacle)
     if offline := ", ".join(cluster.without_node(context.node).offline):
-        await context.owe(
+        await context.mark_unfinished(
             SHARE_KEY.name, f"These nodes were offline and need the new corosync key: {offline}."
         )
     online = [node.name for node in cluster.nodes if node.online]
-    was_locked_out, failure = context.owes(replace.LOCKED_OUT), None
+    was_locked_out, failure = context.has_unfinished(replace.LOCKED_OUT), None
     try:
         await renew_key(admin, cluster, partial(_record_lockout, context))
     except KeyUnchanged as exc:
@@ -335,7 +337,7 @@ async def _forget_ceph(context: Context) -> str:
 
 
 async def _share_key(context: Context) -> str:
-    if not context.owes(SHARE_KEY.name):
+    if not context.has_unfinished(SHARE_KEY.name):
         return "all nodes were online"
     admin, problems = context.services.admin, []
     offline = (await admin.cluster(context.password)).without_node(context.node).offline

@@ -83,7 +83,7 @@ async def _recover(context: Context) -> str:
 
 def _on_cancel(context: Context) -> Iterator[str]:
     yield "A restore or a start that has begun continues in Proxmox VE."
-    if context.owes(unfinished.SETTLE_RESCUE.name):
+    if context.has_unfinished(unfinished.SETTLE_RESCUE.name):
         yield f"If such a restore fails, its guest goes back to {context.node}."
         yield "Its HA service and its replication jobs, if it has any, stay disabled."
     yield "Guests that do not run stay on the list."

@@ -37,7 +37,9 @@ async def _disarm(context: Context) -> str:
     """HA that the owner has disarmed stays so."""
     if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
         return "HA resets no node"
-    await context.owe(ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest.")
+    await context.mark_unfinished(
+        ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest."
+    )
     await context.services.admin.run(DISARM)
     await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
     if not await _until(context, disarmed=True):
@@ -50,7 +52,7 @@ async def _disarm(context: Context) -> str:
 
 
 async def _arm(context: Context) -> str:
-    if not context.owes(ARM_HA.name):
+    if not context.has_unfinished(ARM_HA.name):
         return "provd has not disarmed it"
     # Another member may count on it for its own restart.
     await context.services.membership_lock.acquire(context.operation)
@@ -69,7 +71,7 @@ async def _arm(context: Context) -> str:
 def _may_arm(context: Context) -> bool:
     """Not while the member may still go down."""
     progress = context.update_progress
-    return context.owes(ARM_HA.name) and (
+    return context.has_unfinished(ARM_HA.name) and (
         progress.before_restart is None or context.has_done("wait_for_boot")
     )
 
@@ -84,7 +86,7 @@ async def _undo(context: Context) -> None:
 def _on_cancel(context: Context) -> Iterator[str]:
     if _may_arm(context):
         yield "provd arms HA again."
-    elif context.owes(ARM_HA.name):
+    elif context.has_unfinished(ARM_HA.name):
         yield f"HA may stay disarmed until you repair {context.node}."
 
 

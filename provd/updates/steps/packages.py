@@ -140,7 +140,7 @@ async def _install(context: Context) -> str:
         await context.fleet.change(
             lambda change: updates.set_before_apt(change.db, context.operation.id, before)
         )
-        await context.owe(INSTALL_UPDATES.name, UNFINISHED)
+        await context.mark_unfinished(INSTALL_UPDATES.name, UNFINISHED)
         await start(context, found)
     return await finish(context, INSTALL_SECONDS)
 
@@ -203,7 +203,7 @@ async def _result(context: Context, state: str) -> str:
 
 async def _undo_install(context: Context) -> None:
     """Nothing is undone. The leftover stays unless apt has succeeded."""
-    if context.owes(INSTALL_UPDATES.name):
+    if context.has_unfinished(INSTALL_UPDATES.name):
         with trio.move_on_after(10), suppress(ClusterFailed):
             if (log := await _read_log(context, wait=False)) is not None and log.state == "0":
                 await context.resolve(INSTALL_UPDATES.name)

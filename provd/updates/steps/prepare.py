@@ -27,7 +27,7 @@ async def _wait_for_turn(context: Context) -> None:
 async def _hold_ceph(context: Context) -> None:
     node = context.node
     if osds := await steps.until_ceph_agrees(context):
-        await context.owe(steps.END_NOOUT.name, steps.NOOUT_IS_SET)
+        await context.mark_unfinished(steps.END_NOOUT.name, steps.NOOUT_IS_SET)
         async with context.services.admin.open_node(node) as session:
             await ceph_scripts.set_noout(session.run, osds)
         await context.report(Event.PROFILE_APPLIED, f"Ceph does not move the data of {node} (noout)")
@@ -35,7 +35,7 @@ async def _hold_ceph(context: Context) -> None:
 
 def _clears_noout(context: Context) -> bool:
     is_on = context.fleet.store.read(lambda db: maintenance.is_on(db, context.host_id))
-    return context.owes(steps.END_NOOUT.name) and not is_on
+    return context.has_unfinished(steps.END_NOOUT.name) and not is_on
 
 
 async def _undo_hold(context: Context) -> str | None:

@@ -59,7 +59,7 @@ async def _restart(context: Context) -> None:
     await _arm(context)
     guests = frozenset[int]()
     if context.update_progress.shut_down_guests:
-        guests = await shutdown.owe_start(context, await restart.running_guests())
+        guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
     with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
@@ -122,7 +122,7 @@ def _restart_if_skipped(context: Context) -> str:
 
 
 def _restart_on_cancel(context: Context) -> Iterator[str]:
-    if context.owes(shutdown.START_AGAIN.name):
+    if context.has_unfinished(shutdown.START_AGAIN.name):
         yield f"{context.node} goes on to shut its guests down, and then starts them again."
 
 
@@ -132,7 +132,7 @@ async def _wait_for_boot(context: Context) -> None:
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
     await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
-    seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.owed_starts(context))
+    seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.unfinished_starts(context))
     with trio.move_on_after(seconds) as patience:
         while True:
             try:
@@ -168,7 +168,9 @@ async def _reset_once(context: Context) -> bool:
         return False
     try:
         if not (
-            await _is_offline(context) if context.witness else not context.owes(shutdown.START_AGAIN.name)
+            await _is_offline(context)
+            if context.witness
+            else not context.has_unfinished(shutdown.START_AGAIN.name)
         ):
             return False
     except ClusterFailed:

@@ -32,7 +32,7 @@ from provd.web.hosts.host_views import delay_of, lacks_password, needs_password,
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view
-from provd.web.operations.unfinished_steps import leftovers_view
+from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.boot_progress import trail_view
 from provd.web.provisioning.remove import ends_replacement, forgets
 from provd.web.provisioning.wipe import certificates
@@ -87,7 +87,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             machines=questions(parts, host.id),
             restore=_preselected_restore(parts, host),
             snapshots=snapshots_view(parts, host),
-            leftovers=leftovers_view(parts, host),
+            leftovers=unfinished_steps_view(parts, host),
             going_home=return_card(parts, host),
             guest_tasks=guest_tasks_view(parts, host),
             outage=outage_of(parts, host, facts.running),

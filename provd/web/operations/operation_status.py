@@ -26,7 +26,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.operation_steps import StepView, phases
 from provd.web.operations.result import Result, result_of
-from provd.web.operations.unfinished_steps import leftovers_view
+from provd.web.operations.unfinished_steps import unfinished_steps_view
 from provd.web.provisioning.installer_log import installer_log_view
 from provd.web.provisioning.selftest import selftest_view
 from provd.web.provisioning.system_disks import system_disks_view
@@ -57,7 +57,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     return {
         "result": result,
         "installer": installer,
-        "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
+        "leftovers": unfinished_steps_view(parts, host) if host is not None and newer is None else None,
         "guest_tasks": guest_tasks_view(parts, host) if host and is_open else None,
         "going_home": return_card(parts, host) if host and not newer and is_done else {},
         "guest_progress": guests,

@@ -31,7 +31,7 @@ class LeftoverList(TypedDict):
     """Then its end resolves what it has changed."""
 
 
-def leftovers_view(parts: Parts, host: Host) -> LeftoverList:
+def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     if busy := parts.store.read(lambda db: operations.busy(db, host)):
         return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
@@ -51,7 +51,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_leftovers(host_id: HostId) -> LeftoverList:
         """List what operations have left behind: guests on other nodes, HA maintenance, failed steps."""
-        return leftovers_view(parts, parts.fleet.host(host_id))
+        return unfinished_steps_view(parts, parts.fleet.host(host_id))
 
     @api.delete("/hosts/<id:host_id>/leftovers/<step>")
     @endpoint

@@ -60,7 +60,7 @@ async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):
     names = ["snapshot", *(step.name for step in (START_MAINTENANCE, STOP_CEPH, RELEASE, JOIN))]
     rows = [StepRow(name=name, title="", phase="", started_at=now()) for name in names]
     await parts.store.write(lambda db: steps.put(db, operation.id, rows))
-    await parts.sequencer.services.context(operation).owe(END_NOOUT.name, NOOUT_IS_SET)
+    await parts.sequencer.services.context(operation).mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
     await parts.operations.pause("a test")
     parts.fleet.authority = NotYetKnown()
     left = str(await parts.sequencer.undo(operation, Outcome.CANCELLED, Reason("cancelled")))

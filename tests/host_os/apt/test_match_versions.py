@@ -41,7 +41,7 @@ async def context(parts, tmp_path):
 async def test_a_retry_refuses_unfinished_packages_and_then_prepares_the_restart(context, monkeypatch):
     node, build = context.machine, AsyncMock(return_value="")
     monkeypatch.setattr(match_versions.drivers, "build_or_stay", build)
-    await context.owe(MATCH.name, match_versions.UNFINISHED)
+    await context.mark_unfinished(MATCH.name, match_versions.UNFINISHED)
     node.put(f"boot/vmlinuz-{packages.NEW_KERNEL}", "")
     node.program("dpkg", "echo ' pve-qemu-kvm  Full virtualization'\n")
     with pytest.raises(UpdateFailed, match="unfinished packages"):
@@ -55,7 +55,7 @@ async def test_a_failed_read_ends_the_operation_only_if_apt_may_have_run(context
     context.machine.put("var/lib/dpkg/status", "")
     with pytest.raises(Incomplete, match="does not list pve-manager"):
         await MATCH.do(context)
-    await context.owe(MATCH.name, match_versions.UNFINISHED)
+    await context.mark_unfinished(MATCH.name, match_versions.UNFINISHED)
     with pytest.raises(UpdateFailed, match="does not list pve-manager"):
         await MATCH.do(context)
 

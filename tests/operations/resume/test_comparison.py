@@ -155,7 +155,7 @@ async def test_a_join_that_the_record_lacks_lists_the_votes(about_to_join, admin
     monkeypatch.setattr(Context, "membership", Membership(votes=3))
     admin.cluster.return_value = ONLINE
     await JOIN.undo.do(about_to_join)
-    assert about_to_join.owes("restore_votes")
+    assert about_to_join.has_unfinished("restore_votes")
 
 
 async def test_a_member_without_the_temporary_key_is_left_alone(parts, about_to_join, admin):

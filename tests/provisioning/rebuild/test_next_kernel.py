@@ -89,7 +89,7 @@ async def test_a_new_system_stays_away_from_a_failed_kernel(context, monkeypatch
     monkeypatch.setattr(match_versions.drivers, "build_or_stay", AsyncMock(return_value=""))
     monkeypatch.setattr(match_versions.drivers, "pin", pin := AsyncMock())
     context.machine.put(f"boot/vmlinuz-{NEW_KERNEL}", "")
-    await context.owe(match_versions.MATCH_VERSIONS.name, match_versions.UNFINISHED)
+    await context.mark_unfinished(match_versions.MATCH_VERSIONS.name, match_versions.UNFINISHED)
     await match_versions.MATCH_VERSIONS.do(context)
     assert [call.args[1] for call in pin.await_args_list] == pins
 

@@ -6,14 +6,14 @@ from unittest.mock import AsyncMock
 import pytest
 
 from provd.domain.errors import ClusterFailed
-from provd.domain.recovery.failback import Owed, RescuedGuest
+from provd.domain.recovery.failback import PendingUndo, RescuedGuest
 from provd.recovery.failback.suspend import Surroundings
 from provd.store.database import now
 
 
 async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkeypatch):
     server, client = ("ct:100", "started"), ("vm:1100", "started")
-    owed = Owed(services=(server, client), clients=(1100,))
+    owed = PendingUndo(services=(server, client), clients=(1100,))
     record = RescuedGuest(vmid=100, kind="lxc", name="", at=now(), settings={}, owed=owed)
     monkeypatch.setattr(Surroundings, "record", record)
     monkeypatch.setattr(Surroundings, "stored", AsyncMock(side_effect=ClusterFailed("no response")))
@@ -25,4 +25,4 @@ async def test_a_client_that_stays_off_does_not_keep_its_server_out_of_ha(monkey
     with pytest.raises(ClusterFailed, match="no response"):
         await Surroundings(context, 100).put_back()
     assert [call.args[0].split()[-2:] for call in admin.run.call_args_list] == [list(server)]
-    assert save.call_args.args[0].owed == Owed(services=(client,), clients=(1100,))
+    assert save.call_args.args[0].owed == PendingUndo(services=(client,), clients=(1100,))

@@ -9,10 +9,10 @@ import trio
 from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.drain.steps import END_MAINTENANCE
-from provd.cluster.guests.autostart import owe_start
+from provd.cluster.guests.autostart import mark_start_unfinished
 from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
 from provd.cluster.join.rules import membership_problem
-from provd.cluster.join.weighted_votes import RESTORE_VOTES, owe_votes
+from provd.cluster.join.weighted_votes import RESTORE_VOTES, mark_votes_unfinished
 from provd.cluster.last_node.steps import LastNode
 from provd.cluster.qdevice.steps import plan_connection
 from provd.cluster.replication.steps import keep_old_disks
@@ -97,13 +97,13 @@ async def _join(context: Context) -> None:
     joiner = _joiner(context)
     await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
     if isinstance(joiner, ClusterJoin):
-        await owe_votes(context)
+        await mark_votes_unfinished(context)
     with join_deadline(context):
         await joiner.run(context, context.ssh, await _links(context))
-    await owe_start(context)
-    for leftover in (move.WAITS, replace.LOCKED_OUT):
-        if context.owes(leftover):
-            await context.resolve(leftover)
+    await mark_start_unfinished(context)
+    for unfinished_step in (move.WAITS, replace.LOCKED_OUT):
+        if context.has_unfinished(unfinished_step):
+            await context.resolve(unfinished_step)
 
 
 async def _finish(context: Context) -> None:
@@ -181,7 +181,7 @@ async def _undo(context: Context) -> str:
         may_have_joined = bool(left) and context.was_paused
         left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
         # A recovery copy from before the join does not list the votes yet.
-        await (owe_votes(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
+        await (mark_votes_unfinished(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
     return ". ".join(filter(None, left))
 
 

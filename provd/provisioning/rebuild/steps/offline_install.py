@@ -27,15 +27,15 @@ async def _look(context: Context) -> str:
 
 async def _catch_up(context: Context) -> None:
     if not await uplink.reaches_repository(context.run):
-        await context.owe(AWAIT.name, "Its downloads began without the internet.")
+        await context.mark_unfinished(AWAIT.name, "Its downloads began without the internet.")
         await context.include(AWAIT.name)
     await context.fleet.change(partial(start_servers.plan_the_rest, context, CATCH_UP.name))
 
 
 async def _await(context: Context) -> str:
     """The router can have come back since the downloads have failed."""
-    was_offline = context.has_done(CATCH_UP.name) and context.owes(AWAIT.name)
-    if not any(map(context.owes, DOWNLOADS)) or (
+    was_offline = context.has_done(CATCH_UP.name) and context.has_unfinished(AWAIT.name)
+    if not any(map(context.has_unfinished, DOWNLOADS)) or (
         not was_offline and await uplink.reaches_repository(context.run)
     ):
         return "nothing waits for it"

@@ -135,7 +135,9 @@ async def _check_restart(context: Context) -> str:
     if not await _ask_node(context, shell(RESTART_WANTED)):
         return "none is needed"
     node = context.node
-    await context.owe(CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart.")
+    await context.mark_unfinished(
+        CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart."
+    )
     if obstacles := await _boot_obstacles(context):
         message = f"do not restart {node} yet. {obstacles} Then repair the host"
         raise context.incomplete(Event.PROFILE_FAILED, message)

@@ -52,14 +52,18 @@ _LATE = (
 
 def _must_finish_apt(context: Context, name: str) -> bool:
     """A system must not restart or join before provd has seen the end of an update that has begun."""
-    return name == match_versions.MATCH_VERSIONS.name and context.has_temporary_key and context.owes(name)
+    return (
+        name == match_versions.MATCH_VERSIONS.name
+        and context.has_temporary_key
+        and context.has_unfinished(name)
+    )
 
 
 async def _postpone(context: Context) -> str:
     if not (servers := uplink.dead_servers(context)):
         return "none of its guests is a server"
-    if context.owes(unfinished_steps.BRING_BACK):
-        await context.fleet.change(lambda it: uplink.owe_servers(it.db, context.host_id, servers))
+    if context.has_unfinished(unfinished_steps.BRING_BACK):
+        await context.fleet.change(lambda it: uplink.mark_servers_unfinished(it.db, context.host_id, servers))
     reason, wanted = await uplink.why_cut_off(context), {uplink.START_SERVERS}
     if reason:
         wanted |= {name for name in DOWNLOAD if not _must_finish_apt(context, name)}
@@ -207,15 +211,15 @@ def has_servers(it: Situation) -> bool:
         return True
     if it.options.replacement is not None:
         return bool(it.options.replacement.servers)
-    return owes_servers(it)
+    return has_unfinished_servers(it)
 
 
-def owes_servers(it: Situation) -> bool:
+def has_unfinished_servers(it: Situation) -> bool:
     return not it.owed.isdisjoint(_names(*STEPS))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if context.owes(START_NETWORK.name) or context.owes(START_SERVERS.name):
+    if context.has_unfinished(START_NETWORK.name) or context.has_unfinished(START_SERVERS.name):
         yield "A restore that has begun continues in Proxmox VE. A repair does what still needs its servers."
 
 
