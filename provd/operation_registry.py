@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from provd.domain.operations import Kind
 from provd.operations.definition import Definition
 from provd.provisioning.inspection import operation as inspection
-from provd.provisioning.manual_install.operation import continuing_onto, with_onto
+from provd.provisioning.manual_install.operation import continuing_manual_install, with_manual_install
 from provd.provisioning.rebuild import only_node
 from provd.provisioning.rebuild import operation as rebuild
 from provd.provisioning.remove import operation as removal
@@ -18,11 +18,11 @@ from provd.recovery.rescue import operation
 from provd.updates import operation as update
 
 KINDS: Mapping[Kind, Definition] = {
-    Kind.REBUILD: with_onto(only_node.with_only_node(rebuild.REBUILD)),
-    Kind.ADD: with_onto(rebuild.REBUILD),
+    Kind.REBUILD: with_manual_install(only_node.with_only_node(rebuild.REBUILD)),
+    Kind.ADD: with_manual_install(rebuild.REBUILD),
     Kind.MOVE: move.MOVE,
-    Kind.REJOIN: continuing_onto(rebuild.REJOIN),
-    Kind.REPLACE: with_onto(replace.REPLACE),
+    Kind.REJOIN: continuing_manual_install(rebuild.REJOIN),
+    Kind.REPLACE: with_manual_install(replace.REPLACE),
     Kind.DECOMMISSION: removal.DECOMMISSION,
     Kind.WIPE: removal.WIPE,
     Kind.INSPECTION: inspection.INSPECTION,

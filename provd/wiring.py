@@ -82,7 +82,7 @@ from provd.provisioning.hosts.inventory import remove_from_inventory
 from provd.provisioning.hosts.mark_ready import ReadyMarker
 from provd.provisioning.hosts.register import HostRegistry
 from provd.provisioning.manual_install.start import SystemAdder
-from provd.provisioning.manual_install.target import OntoReader
+from provd.provisioning.manual_install.target import ManualInstallReader
 from provd.provisioning.preflight.address_conflicts import Occupants
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.install_facts import ComebackReader
@@ -185,7 +185,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         archives = Archives(config.paths.archives, seal, config.proxmox.archive_limit)
         old_system = OldSystem(admin, connection, store, profiles, snapshot_files, archives)
         old_machines = OldMachines(node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port))
-        onto_reader = OntoReader(config, server_types, store)
+        manual_install_reader = ManualInstallReader(config, server_types, store)
         rescue_reader = RescueReader(old_system, old_machines)
         live_system = await trio.to_thread.run_sync(build_system)
         installer_access = InstallerAccess(
@@ -347,7 +347,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 preflight=preflight,
                 old_system=old_system,
                 old_machines=old_machines,
-                onto=onto_reader,
+                onto=manual_install_reader,
             )
             forecaster = Forecaster(replacement_reader, rescue_reader, recovery.copies)
             snapshots = RegularSnapshots(
@@ -399,7 +399,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     store=store,
                     server_types=server_types,
                     access=access,
-                    reader=onto_reader,
+                    reader=manual_install_reader,
                     preflight=preflight,
                     registry=registry,
                     passwords=passwords,

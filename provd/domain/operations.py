@@ -19,7 +19,7 @@ from provd.domain.hosts import HostId, OperationId, StaticAddress
 from provd.domain.lifecycle import REBUILD_STATES, State
 from provd.domain.provisioning.first_network import FirstNetwork
 from provd.domain.provisioning.layout import Layout
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.domain.provisioning.restore import Restore
 from provd.domain.provisioning.selftest import SelftestOrder
 from provd.domain.recovery.failback import ReturnOrders
@@ -285,7 +285,7 @@ class OperationOptions:
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
     replacement: Replacement | None = None
-    onto: HandInstalled | None = None
+    onto: ManualInstall | None = None
     """The operation takes this system, and offers no installer."""
     temporary_key: bytes = field(default=b"", repr=False)
     """The seed of the SSH key that this system accepts already."""

@@ -20,7 +20,7 @@ from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.domain.recovery.last_node import Revival
 from provd.host_os.config_backup.read_node import OldSystem
 from provd.host_os.profile.apply import HostProfiles
@@ -136,7 +136,7 @@ class Context(OperationContext):
         return self.services.keys.ssh(self)
 
     @property
-    def onto(self) -> HandInstalled | None:
+    def onto(self) -> ManualInstall | None:
         return self.fleet.store.read(lambda db: manual_installs.of(db, self.operation.id))
 
     @property

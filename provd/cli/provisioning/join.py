@@ -8,7 +8,7 @@ from provd.cli.confirmation import print_findings, verbose_option
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import confirm, output_option, password_file_option, print_json, wait_option, yes_option
-from provd.cli.provisioning.manual_install import ask_onto, fingerprint_option
+from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option
 from provd.cli.provisioning.restore_preview import untested_option
 
 PATH = "/api/fresh-system/join"
@@ -54,7 +54,7 @@ def join(
     if 0 < len(address) < 3:
         raise WrongUse("Give --address, --gateway and --dns together")
     body: Json = {name: value for name, value in (*options.items(), ("address", address)) if value}
-    body["onto"] = ask_onto(client, onto, fingerprint, password)
+    body["onto"] = ask_manual_login(client, onto, fingerprint, password)
     report = with_login(body["onto"], lambda: client.post(PATH, body, dry_run="true"))
     if dry_run and output == "json":
         print_json(report)

@@ -70,7 +70,7 @@ def print_sheet(found: Json) -> None:
     items(found["fingerprint_advice"], f"Then run here: `{found['command']}`")
 
 
-def ask_onto(
+def ask_manual_login(
     client: Client, address: str, fingerprint: str | None, password: str | None, host: str = ""
 ) -> Json:
     """The field `onto` of a request. It asks for what is missing."""

@@ -19,7 +19,7 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
-from provd.cli.provisioning.manual_install import ask_onto, fingerprint_option, print_sheet
+from provd.cli.provisioning.manual_install import ask_manual_login, fingerprint_option, print_sheet
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.domain.provisioning.restore import Restore
 
@@ -130,7 +130,7 @@ def replace(
     if onto is None:
         body["cluster_password"] = password
     else:
-        body["onto"] = ask_onto(client, onto, fingerprint, password, host)
+        body["onto"] = ask_manual_login(client, onto, fingerprint, password, host)
     report = with_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
     if dry_run and output != "json" and onto is None:
         for check in report["checks"]:

@@ -13,7 +13,7 @@ from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.provisioning.preflight.collect import POWER_SECONDS
 from provd.proxmox.api.client import check_certificate
 from provd.proxmox.read.node_machines import PROBE_SECONDS, NodeMachines
@@ -42,7 +42,7 @@ class OldMachines:
     _seen: dict[HostId, tuple[float, SignsOfLife]] = Factory(dict)
     _looking: trio.Lock = Factory(trio.Lock)
 
-    async def look(self, host: Host, new: HandInstalled | None = None) -> SignsOfLife:
+    async def look(self, host: Host, new: ManualInstall | None = None) -> SignsOfLife:
         """The questions run at once, because a dead machine lets each of them time out.
 
         `new` is its confirmed successor, which can have the old address.
@@ -68,7 +68,7 @@ class OldMachines:
             self._seen[host.id] = trio.current_time(), life
         return life
 
-    async def api_answers(self, name: str, new: HandInstalled | None) -> bool:
+    async def api_answers(self, name: str, new: ManualInstall | None) -> bool:
         """An earlier attempt can have given the node's address and certificate to `new`."""
         if new is not None and new.is_resumed:
             own = name.lower(), new.address, new.fingerprint
@@ -77,7 +77,7 @@ class OldMachines:
                 return False
         return await self.members.is_running(NodeMachine(name=name))
 
-    async def _is_at(self, new: HandInstalled | None, address: str) -> bool:
+    async def _is_at(self, new: ManualInstall | None, address: str) -> bool:
         if new is not None and new.address == address:
             with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
                 await check_certificate(address, self.members.connection.section.api_port, new.fingerprint)

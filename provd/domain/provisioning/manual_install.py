@@ -11,7 +11,7 @@ from provd.domain.provisioning.layout import Layout
 
 
 @frozen(kw_only=True)
-class HandInstalled:
+class ManualInstall:
     """As the checks have seen it. This is stored, so it never has the password."""
 
     address: str

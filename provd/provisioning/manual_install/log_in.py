@@ -8,8 +8,8 @@ from attrs import evolve
 
 from provd.domain.errors import Conflict, ProvdError, SshFailed
 from provd.domain.operations import OperationOptions
-from provd.domain.provisioning.manual_install import HandInstalled
-from provd.provisioning.manual_install.target import Onto, OntoReader
+from provd.domain.provisioning.manual_install import ManualInstall
+from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin
 from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.proxmox.ssh.temporary_key import add_key_command
 from provd.store.database import now
@@ -21,7 +21,7 @@ SECONDS = 30.0
 
 @asynccontextmanager
 async def with_key(
-    reader: OntoReader, onto: Onto | None, options: OperationOptions
+    reader: ManualInstallReader, onto: ManualLogin | None, options: OperationOptions
 ) -> AsyncIterator[OperationOptions]:
     """Start the operation inside. If it is refused, the key is removed again. Raises `Conflict`."""
     if onto is None or options.onto is None:
@@ -41,7 +41,7 @@ async def with_key(
             raise
 
 
-async def _require_login(system: HandInstalled, key: KeyPair) -> None:
+async def _require_login(system: ManualInstall, key: KeyPair) -> None:
     try:
         with trio.fail_after(SECONDS):
             async with connect(system.address, system.ssh_port, "root", key, system.host_keys):

@@ -20,13 +20,13 @@ _NETWORK_BOOT = {
 }
 
 
-def with_onto(kind: Definition) -> Definition:
+def with_manual_install(kind: Definition) -> Definition:
     adapt = [evolve(steps.while_old_system_is_off(one), when=TAKE_OVER.when) for one in ADAPT]
     first, *rest = _phases(kind, TAKE_OVER.when, adapt)
     return evolve(kind, phases=[first, Phase(TAKE_OVER.name, TAKE_OVER.title, [TAKE_OVER]), *rest])
 
 
-def continuing_onto(kind: Definition) -> Definition:
+def continuing_manual_install(kind: Definition) -> Definition:
     """A step that has adapted the system does not run again, because it would undo restored files."""
 
     def was_taken(it: Situation) -> bool:
@@ -38,14 +38,16 @@ def continuing_onto(kind: Definition) -> Definition:
     return evolve(kind, phases=_phases(kind, was_taken, list(map(once, ADAPT))))
 
 
-def _phases(kind: Definition, is_onto: When, adapt: list[Step]) -> list[Phase]:
-    wait = evolve(offline_install.AWAIT, when=lambda it: is_onto(it) or offline_install.AWAIT.name in it.owed)
+def _phases(kind: Definition, is_manual_install: When, adapt: list[Step]) -> list[Phase]:
+    wait = evolve(
+        offline_install.AWAIT, when=lambda it: is_manual_install(it) or offline_install.AWAIT.name in it.owed
+    )
 
     def instead_of(step: Step) -> Iterator[Step]:
         if step.name in _NETWORK_BOOT:
-            yield evolve(step, when=lambda it: step.when(it) and not is_onto(it))
+            yield evolve(step, when=lambda it: step.when(it) and not is_manual_install(it))
         elif step.name == set_up.LOG_IN.name:
-            yield from (*adapt, step, evolve(offline_install.LOOK, when=is_onto))
+            yield from (*adapt, step, evolve(offline_install.LOOK, when=is_manual_install))
         elif step.name == start_servers.CHECK_RESTART.name:
             yield from (offline_install.CATCH_UP, step, wait)
         else:

@@ -17,7 +17,7 @@ from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.register import HostDefinition, HostRegistry
 from provd.provisioning.hosts.server_type import choose_server_type
 from provd.provisioning.manual_install.log_in import with_key
-from provd.provisioning.manual_install.target import Onto, OntoReader, Target
+from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin, Target
 from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
@@ -37,7 +37,7 @@ UNREGISTERED = HostId(0)
 
 @frozen(kw_only=True)
 class AddRequest:
-    onto: Onto
+    onto: ManualLogin
     hostname: Annotated[str, parse_hostname] | None = None
     """Default: the name that you have entered in the installer."""
     address: StaticAddress | None = None
@@ -54,7 +54,7 @@ class SystemAdder:
     store: Store
     server_types: ServerTypes
     access: ClusterAccess
-    reader: OntoReader
+    reader: ManualInstallReader
     preflight: Preflight
     registry: HostRegistry
     passwords: ClusterPasswords

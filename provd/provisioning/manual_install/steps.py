@@ -11,7 +11,7 @@ from provd.baremetal import boot_steps
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.errors import CannotInstall, OutsideFailed
 from provd.domain.lifecycle import SETTLED, Fact, State
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.hosts.hardware_history import replace_hardware
@@ -36,7 +36,7 @@ async def _take_over(context: Context) -> str:
     return f"{system.address}: {system.machine.described}"
 
 
-async def _look_again(context: Context, system: HandInstalled) -> str:
+async def _look_again(context: Context, system: ManualInstall) -> str:
     """The operation may have waited since its checks."""
     try:
         with trio.fail_after(LOOK_SECONDS):
@@ -47,7 +47,7 @@ async def _look_again(context: Context, system: HandInstalled) -> str:
     return found.why_used(continues_revival=system.is_resumed and context.revival is not None)
 
 
-def _record(context: Context, system: HandInstalled, change: Change) -> None:
+def _record(context: Context, system: ManualInstall, change: Change) -> None:
     db, host_id = change.db, context.host_id
     host = system.given_to(hosts.get(db, host_id))
     hosts.set_options(db, host_id, host.options)

@@ -41,7 +41,7 @@ _USES = {
 
 
 @frozen(kw_only=True)
-class FreshSystem:
+class InstalledSystem:
     name: str
     machine_id: str
     release: tuple[int, int]
@@ -73,7 +73,7 @@ class FreshSystem:
         return f"it has {'; '.join(self.uses)}"
 
 
-async def read_system(run: Run) -> FreshSystem:
+async def read_system(run: Run) -> InstalledSystem:
     """Raises `ClusterFailed`."""
     done = await run(f" && echo {_NEXT} && ".join([_DESCRIBE, ssh_ports.COMMAND, describe_command()]))
     parts = done.stdout.split(f"{_NEXT}\n")
@@ -89,7 +89,7 @@ async def read_system(run: Run) -> FreshSystem:
     added = {**said, "storage": sorted(set(said["storage"]) - OWN_STORAGES)}
     cards = [f"{one.name} {one.mac}" for one in machine.identity.links]
     texts = {MAIN: said["interfaces"], RESOLV: said["resolver"], "provd/cards": cards}
-    return FreshSystem(
+    return InstalledSystem(
         name=said["name"][0].partition(".")[0],
         machine_id=said["machine-id"][0],
         release=release[0],

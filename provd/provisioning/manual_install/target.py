@@ -17,10 +17,10 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.hosts import Host, Mac, StaticAddress
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.layout import Layout
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.domain.text.secrets import Secret
 from provd.host_os.restore import network
-from provd.provisioning.manual_install.system import FreshSystem, Run, read_system
+from provd.provisioning.manual_install.system import InstalledSystem, Run, read_system
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.root_shell import read_as_root
 from provd.store import hosts
@@ -31,7 +31,7 @@ from provd.system.http_client import open_client
 
 
 @frozen(kw_only=True)
-class Onto:
+class ManualLogin:
     """A Proxmox VE that you have just installed."""
 
     address: str
@@ -46,8 +46,8 @@ class Onto:
 class Target:
     """That system, as provd has read it."""
 
-    fresh: FreshSystem
-    system: HandInstalled
+    fresh: InstalledSystem
+    system: ManualInstall
     mac: Mac
     """The network card that carries its address."""
     known_as: str = ""
@@ -74,13 +74,13 @@ class Target:
 
 
 @frozen(eq=False)
-class OntoReader:
+class ManualInstallReader:
     config: Config
     server_types: ServerTypes
     store: Store
 
     @asynccontextmanager
-    async def open_shell(self, onto: Onto, address: str) -> AsyncIterator[Run]:
+    async def open_shell(self, onto: ManualLogin, address: str) -> AsyncIterator[Run]:
         """Raises `Invalid` for what the owner has entered, and `ClusterFailed`."""
         async with open_client(fingerprint=onto.fingerprint) as client:
             root = ApiClient.at(address, self.config.proxmox.api_port, client)
@@ -88,7 +88,7 @@ class OntoReader:
             await root.status()
             yield partial(read_as_root, root)
 
-    async def read(self, onto: Onto) -> Target:
+    async def read(self, onto: ManualLogin) -> Target:
         """It changes nothing there. Raises `Invalid` and `Conflict`."""
         try:
             address = str(await resolve(onto.address, self.config.proxmox.api_port))
@@ -103,9 +103,9 @@ class OntoReader:
             advice = "Check the address, and wait until its web interface works."
             raise Conflict(f"provd cannot read the new system: {exc}.", advice=[advice]) from exc
 
-    def _target(self, fresh: FreshSystem, address: str, fingerprint: str) -> Target:
+    def _target(self, fresh: InstalledSystem, address: str, fingerprint: str) -> Target:
         identity, usual = fresh.machine.identity, self.config.ssh.port
-        system = HandInstalled(
+        system = ManualInstall(
             address=address,
             ssh_port=usual if usual in fresh.ssh_ports else next(iter(fresh.ssh_ports), 22),
             fingerprint=fingerprint,
@@ -138,7 +138,7 @@ class OntoReader:
         return evolve(target, system=system, known_as=min(owners, default=""))
 
 
-def _owners(system: HandInstalled, host: Host, db: Db) -> set[str]:
+def _owners(system: ManualInstall, host: Host, db: Db) -> set[str]:
     """An earlier attempt can have registered `host` with these keys, and with another name."""
     own = hosts.get(db, host.id).hostname if system.is_resumed else ""
     pinned = [(one.hostname, hosts.host_keys(db, one.id)) for one in hosts.everyone(db)]

@@ -9,7 +9,7 @@ from provd.domain.activity import Event
 from provd.domain.errors import ConfigError, SshFailed, StoreError
 from provd.domain.hosts import IPAddress, OperationId
 from provd.domain.operations import Operation
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.proxmox.context import OperationContext
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
@@ -71,7 +71,7 @@ class TemporaryKeys:
         host_keys = context.fleet.store.read(lambda db: hosts.host_keys(db, context.host_id))
         return self._ssh(context, context.host.ip, self._section.port, host_keys)
 
-    def ssh_to(self, context: OperationContext, system: HandInstalled) -> HostSsh:
+    def ssh_to(self, context: OperationContext, system: ManualInstall) -> HostSsh:
         """While it has the address and the port of its installation."""
         return self._ssh(context, system.ip, system.ssh_port, system.host_keys)
 

@@ -29,7 +29,7 @@ from provd.host_os.config_backup.read_node import OldSystem
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
-from provd.provisioning.manual_install.target import OntoReader, Target
+from provd.provisioning.manual_install.target import ManualInstallReader, Target
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts, Restoration
 from provd.provisioning.preflight.restore_facts import forecast_for
@@ -51,7 +51,7 @@ class ReplacementReader:
     preflight: Preflight
     old_system: OldSystem
     old_machines: OldMachines
-    onto: OntoReader
+    onto: ManualInstallReader
 
     async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
         """Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use."""

@@ -27,14 +27,14 @@ from provd.domain.recovery.failback import RescuedGuest
 from provd.domain.recovery.move import Move
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import Settings
-from provd.provisioning.manual_install.target import Onto
+from provd.provisioning.manual_install.target import ManualLogin
 from provd.provisioning.preflight.facts import Facts
 from provd.recovery.replace.guest_outlook import GuestOutlook
 
 
 @frozen(kw_only=True)
 class ReplaceRequest:
-    onto: Onto | None = None
+    onto: ManualLogin | None = None
     """Use this system, which you have installed. Default: provd installs one by network boot."""
     mac: Mac | None = None
     """The card from which another machine boots. Default: the same machine, with a new system disk."""

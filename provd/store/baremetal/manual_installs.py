@@ -4,22 +4,22 @@ import json
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import BUILDS
-from provd.domain.provisioning.manual_install import HandInstalled
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
 
 
-def put(db: Db, operation_id: OperationId, system: HandInstalled) -> None:
+def put(db: Db, operation_id: OperationId, system: ManualInstall) -> None:
     query = "INSERT INTO hand_installed (operation_id, system) VALUES (?, ?)"
     db.execute(query, (operation_id, to_json(system)))
 
 
-def of(db: Db, operation_id: OperationId) -> HandInstalled | None:
+def of(db: Db, operation_id: OperationId) -> ManualInstall | None:
     row = db.execute("SELECT system FROM hand_installed WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["system"]), HandInstalled) if row else None
+    return PARSER.structure(json.loads(row["system"]), ManualInstall) if row else None
 
 
-def last(db: Db, host_id: HostId) -> HandInstalled | None:
+def last(db: Db, host_id: HostId) -> ManualInstall | None:
     """A retry continues with it."""
     query = "SELECT max(id) FROM hand_installed JOIN operations ON id = operation_id WHERE host_id = ?"
     return of(db, db.execute(query, (host_id,)).fetchone()[0])

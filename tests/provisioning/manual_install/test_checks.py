@@ -25,8 +25,8 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.provisioning.manual_install import checks, installer_choices, steps
 from provd.provisioning.manual_install.releases import Releases
-from provd.provisioning.manual_install.system import FreshSystem, read_system
-from provd.provisioning.manual_install.target import OntoReader
+from provd.provisioning.manual_install.system import InstalledSystem, read_system
+from provd.provisioning.manual_install.target import ManualInstallReader
 from provd.provisioning.preflight.address_conflicts import Occupant
 from provd.provisioning.preflight.facts import Restoration
 from provd.provisioning.preflight.run import run_checks
@@ -38,7 +38,7 @@ from provisioning.preflight.test_checks import GOOD, MAC, seen
 from provisioning.preflight.test_reachability import PLAIN, facts_of, system
 from recovery.replace.test_checks import OLD, SYSTEM, TANK, dead, saved_place
 
-FRESH = FreshSystem(
+FRESH = InstalledSystem(
     name="pve",
     machine_id="1",
     release=(9, 1),
@@ -57,7 +57,7 @@ FRESH = FreshSystem(
 
 
 def target(address="10.0.0.3", **changes):
-    reader = OntoReader(SimpleNamespace(ssh=SshSection()), None, None)
+    reader = ManualInstallReader(SimpleNamespace(ssh=SshSection()), None, None)
     return reader._target(evolve(FRESH, **changes), address, "")
 
 
