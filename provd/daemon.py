@@ -158,7 +158,7 @@ async def run_parts(
         services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
         services.start_soon(running, "the notifications", parts.notifier.serve)
         services.start_soon(running, "the alarms", partial(parts.judge.serve, partial(findings_of, parts)))
-        services.start_soon(running, "the search for newer copies", parts.recovery.copies.look_while_off)
+        services.start_soon(running, "the search for newer copies", parts.recovery.copies.search_while_off)
         services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
         services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
         services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)

@@ -169,9 +169,9 @@ class Context(OperationContext):
         return self.fleet.store.read(lambda db: pending.progress(db, self.operation.id))
 
     @property
-    def witness(self) -> str:
+    def avoided_node(self) -> str:
         """For `avoid` in a question about a running member."""
-        return self.services.admin.witness_avoids(self.node)
+        return self.services.admin.node_to_avoid(self.node)
 
     @property
     def run_name(self) -> str:

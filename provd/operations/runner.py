@@ -176,7 +176,7 @@ class Operations:
     async def resume_paused(self, operation_id: OperationId, by: str) -> Operation:
         """Raises `Conflict` if it is not paused, or if provd or its record is outdated."""
         if (paused := self._paused(operation_id)) is not None:
-            await self._fleet.authority.look_after_pause()
+            await self._fleet.authority.check_after_pause()
             await self._fleet.authority.require()
             await self._workflow.before_resume(paused)
 

@@ -85,7 +85,7 @@ class Sequencer:
         await self._record(operation)
         context, left, skipped = self.services.context(operation), [], []
         if context.was_paused:
-            await context.fleet.authority.look_after_pause()
+            await context.fleet.authority.check_after_pause()
         for step in self._to_undo(operation):
             if _is_forbidden(context, step):
                 skipped.append(step)

@@ -150,18 +150,18 @@ class ClusterAdmin:
         await check_certificate(str(address), self._connection.section.api_port, known)
         self._connection.certificates.has_joined(str(address))
 
-    def witness_avoids(self, name: str) -> str:
+    def node_to_avoid(self, name: str) -> str:
         """The member that must not speak about `name`. Empty: it is the only one, so it has to."""
         return name if len(self._connection.known.listed_last()) > 1 else ""
 
     async def fencing(self, name: str) -> Fencing:
         """For a restart of the member `name`."""
-        member, ha_reply = await self._connection.reader(avoid={self.witness_avoids(name)})
+        member, ha_reply = await self._connection.reader(avoid={self.node_to_avoid(name)})
         return await read_fencing(member, name, ha_reply)
 
     async def services_on(self, name: str, password: Secret | None) -> list[HaService]:
         """Return the HA services of a node. Another member answers, if there is one."""
-        services = await self.services(password, avoid=self.witness_avoids(name))
+        services = await self.services(password, avoid=self.node_to_avoid(name))
         return [service for service in services if service.node.lower() == name.lower()]
 
     async def services(self, password: Secret | None, *, avoid: str = "") -> Sequence[HaService]:

@@ -229,7 +229,7 @@ class Rollouts:
 
     async def resume(self, by: str) -> None:
         """Hosts whose rebuild failed are rebuilt again. Raises `Conflict` if it is not paused."""
-        await self.fleet.authority.look_after_pause()
+        await self.fleet.authority.check_after_pause()
         await self.fleet.authority.require()
 
         def write(change: Change) -> None:

@@ -8,7 +8,7 @@ from attrs import evolve
 from deploy.lab.machine import packages
 from fake_root import FakeRoot
 from provd.domain.cluster.cluster import Guest
-from provd.domain.updates.observations import Looks, interrupted, with_packages
+from provd.domain.updates.observations import Observations, interrupted, with_packages
 from provd.domain.updates.results import UpdateResult
 from provd.updates.result.observe import look
 
@@ -41,7 +41,7 @@ async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, meanwhile
     (node.root / INDEX).rename(node.root / f"{INDEX}.1")
     node.put(INDEX, "".join(task(*one) for one in tasks))
     ran = (guest,) if guest.status == "running" else ()
-    looks = Looks(node="pve1", run_name="1", first=first, last=await look(node.run, "1"), guests=ran)
+    looks = Observations(node="pve1", run_name="1", first=first, last=await look(node.run, "1"), guests=ran)
     found = interrupted(looks, [evolve(guest, **later)], kept_running=kept_running)
     return "".join(map(str, found)).removeprefix("100 files ")
 

@@ -53,7 +53,7 @@ class CheckedAuthority(Authority):
                     await self._search_copies()
             self._looked_at, self._looked_with = trio.current_time(), credentials
 
-    async def look_after_pause(self) -> None:
+    async def check_after_pause(self) -> None:
         await self.look()
         if self.copies.key is None and self.copies.admin.key is not None and not self.refusal:
             await self._search_copies()

@@ -248,7 +248,7 @@ class Copies:
             await self._notice(node, found)
         return Survey(files=files, problems=problems, elsewhere=elsewhere)
 
-    async def look_while_off(self) -> None:
+    async def search_while_off(self) -> None:
         """Once after the start, because the state may be from before copies were turned on."""
         await trio.sleep(FIRST_LOOK_SECONDS)
         if self.key is None and self.admin.key is not None:

@@ -9,7 +9,7 @@ from functools import partial
 from attrs import Factory, define, evolve
 
 from provd.cluster.dead_node.backup_listing import holders, is_local, list_backups
-from provd.cluster.dead_node.query import Inquiry
+from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
 from provd.domain.guests.recovery_options import (
@@ -34,34 +34,36 @@ OPENED_TOGETHER = 12
 """One command opens so many backups, one after the other."""
 
 
-async def read_ahead(inquiry: Inquiry, guests: Sequence[StoredGuest]) -> None:
+async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> None:
     """Open the newest backup of each guest that has a local disk, with few commands."""
-    shared = {name for name, one in inquiry.storages.items() if one.is_shared}
+    shared = {name for name, one in guest_query.storages.items() if one.is_shared}
     local = [guest for guest in guests if any(one.storage not in shared for one in guest.disks)]
     wanted: dict[str, list[backups.ListedBackup]] = {}
-    for guest, (listed, _) in zip(local, await each(partial(list_backups, inquiry), local), strict=True):
+    for guest, (listed, _) in zip(local, await each(partial(list_backups, guest_query), local), strict=True):
         newest = next((one for one in listed if not one.defect), None)
-        if newest is not None and newest not in inquiry.opened:
-            wanted.setdefault(holders(inquiry, guest, newest)[0], []).append(newest)
+        if newest is not None and newest not in guest_query.opened:
+            wanted.setdefault(holders(guest_query, guest, newest)[0], []).append(newest)
     batches = [
         (node, tuple(listed[start : start + OPENED_TOGETHER]))
         for node, listed in wanted.items()
         for start in range(0, len(listed), OPENED_TOGETHER)
     ]
-    await each(partial(_open_together, inquiry), batches)
+    await each(partial(_open_together, guest_query), batches)
 
 
-async def _open_together(inquiry: Inquiry, batch: tuple[str, tuple[backups.ListedBackup, ...]]) -> None:
+async def _open_together(
+    guest_query: GuestQuery, batch: tuple[str, tuple[backups.ListedBackup, ...]]
+) -> None:
     node, listing = batch
-    answer = await inquiry.witnesses.ask([node], backups.read_contents, node, listing)
-    inquiry.opened.update({} if isinstance(answer, NoAnswer) else answer)
+    answer = await guest_query.probe.ask([node], backups.read_contents, node, listing)
+    guest_query.opened.update({} if isinstance(answer, NoAnswer) else answer)
 
 
 @define
 class _Search:
     """Opens the backups with a guest's ID, the newest first. Unfit ones do not hide those behind them."""
 
-    inquiry: Inquiry
+    guest_query: GuestQuery
     guest: StoredGuest
     waiting: list[backups.ListedBackup]
     is_chosen: bool
@@ -85,21 +87,21 @@ class _Search:
         return None
 
     async def _open(self, listed: backups.ListedBackup) -> Backup | None:
-        inquiry, nodes = self.inquiry, holders(self.inquiry, self.guest, listed)
-        if listed not in inquiry.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
-            batch = (listed, *(other for other in self._beside(listed) if other not in inquiry.opened))
-            await _open_together(inquiry, (nodes[0], batch[:OPENED_TOGETHER]))
+        guest_query, nodes = self.guest_query, holders(self.guest_query, self.guest, listed)
+        if listed not in guest_query.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
+            batch = (listed, *(other for other in self._beside(listed) if other not in guest_query.opened))
+            await _open_together(guest_query, (nodes[0], batch[:OPENED_TOGETHER]))
         content: backups.BackupContent | NoAnswer
-        if listed in inquiry.opened:
-            content = inquiry.opened[listed]
+        if listed in guest_query.opened:
+            content = guest_query.opened[listed]
         else:
-            content = await inquiry.witnesses.ask(nodes, backups.read_content, listed)
+            content = await guest_query.probe.ask(nodes, backups.read_content, listed)
         if isinstance(content, NoAnswer):
             self.unread.append(listed)
             limit = LOCKED_READ if _OTHER_KEY.search(content.reason) else BACKUPS_READ
             self._pass_over(listed, f"it cannot be read ({content.reason})", limit)
             return None
-        inquiry.opened[listed] = content
+        guest_query.opened[listed] = content
         backup = backup_of(self.guest, listed, content)
         content = evolve(content, holds=backup.holds)
         if reason := backups.why_unfit(content, self.guest, is_chosen=self.is_chosen):
@@ -122,41 +124,43 @@ class _Search:
         return [other for other in self.waiting if other.place == listed.place and not other.defect]
 
 
-async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains, wanted: str) -> GuestRemains:
+async def with_backup(
+    guest_query: GuestQuery, guest: StoredGuest, found: GuestRemains, wanted: str
+) -> GuestRemains:
     """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
-    listing, unsearched = await list_backups(inquiry, guest, wanted.partition(":")[0])
-    search = _Search(inquiry, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
-    kept = restoration(found, elsewhere=inquiry.is_rescue).kept
+    listing, unsearched = await list_backups(guest_query, guest, wanted.partition(":")[0])
+    search = _Search(guest_query, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
+    kept = restoration(found, elsewhere=guest_query.is_rescue).kept
     needed = {volume.key for volume in found.volumes if volume.key not in kept and not volume.is_path}
     best, behind = await _best(search, needed)
     passed_over = dict(search.unfit)
     if best is not None:
         listed, backup = best
         older = await _older(search, behind, needed - backup.holds)
-        obstacle = await _obstacle(inquiry, guest, listed)
+        obstacle = await _obstacle(guest_query, guest, listed)
         found = evolve(found, backup=backup, older=older, restore_obstacle=obstacle)
-    opened = (row for row in passed_over if row in inquiry.opened)
-    foreign = {row.storage for row in opened if backups.is_foreign(inquiry.opened[row], guest)}
+    opened = (row for row in passed_over if row in guest_query.opened)
+    foreign = {row.storage for row in opened if backups.is_foreign(guest_query.opened[row], guest)}
     copies = [copy for copy in (found.backup, found.replica) if copy is not None]
     newer = [row for row in search.choosable if all(row.at > copy.at for copy in copies)]
     return evolve(
         found,
-        backup_advice=_how_to_choose(inquiry, guest, newer[0]) if newer else "",
+        backup_advice=_how_to_choose(guest_query, guest, newer[0]) if newer else "",
         is_backup_chosen=bool(wanted),
         unsearched=[*found.unsearched, *unsearched],
-        unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(inquiry, guest, name)],
+        unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(guest_query, guest, name)],
         passed_over=_by_reason(passed_over | {row: search.unfit[row] for row in search.unread}),
         has_unread_backup=bool(search.unread),
         shares_id_on=sorted(foreign),
     )
 
 
-def _how_to_choose(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:
-    arguments = f"{inquiry.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
+def _how_to_choose(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    arguments = f"{guest_query.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
     rescue, at_home = f"`provd host rescue {arguments}`", f"`provd host guests {arguments}`"
-    if inquiry.is_rescue or listed.node not in ("", guest.node):
+    if guest_query.is_rescue or listed.node not in ("", guest.node):
         command = rescue
-    elif guest.node in inquiry.view.online:
+    elif guest.node in guest_query.view.online:
         command = at_home
     else:
         command = f"{rescue}, or {at_home} after a replacement"
@@ -201,21 +205,21 @@ def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
     ]
 
 
-async def _is_in_dead_node(inquiry: Inquiry, guest: StoredGuest, name: str) -> bool:
-    storage = inquiry.storages.get(name)
-    if storage is None or storage.disable or guest.node in inquiry.view.online:
+async def _is_in_dead_node(guest_query: GuestQuery, guest: StoredGuest, name: str) -> bool:
+    storage = guest_query.storages.get(name)
+    if storage is None or storage.disable or guest.node in guest_query.view.online:
         return False
-    is_kept = inquiry.saved_place(backups_in(name), guest.node) is Place.DATA_DISK
-    return is_kept and await is_local(inquiry, guest, storage)
+    is_kept = guest_query.saved_place(backups_in(name), guest.node) is Place.DATA_DISK
+    return is_kept and await is_local(guest_query, guest, storage)
 
 
-async def _obstacle(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:
-    storage = inquiry.storages[listed.volume.partition(":")[0]]
-    if not inquiry.is_rescue and listed.node not in ("", guest.node):
-        return f"Only {listed.node} has it. `provd host rescue {inquiry.node.lower()}` restores it there."
-    if not inquiry.is_rescue and not storage.is_on(guest.node):
+async def _obstacle(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    storage = guest_query.storages[listed.volume.partition(":")[0]]
+    if not guest_query.is_rescue and listed.node not in ("", guest.node):
+        return f"Only {listed.node} has it. `provd host rescue {guest_query.node.lower()}` restores it there."
+    if not guest_query.is_rescue and not storage.is_on(guest.node):
         return f"To restore it, make the storage {storage.storage} available on {guest.node}."
-    rules = await inquiry.witnesses.ask(inquiry.view.online, backups.read_id_rules)
+    rules = await guest_query.probe.ask(guest_query.view.online, backups.read_id_rules)
     if isinstance(rules, NoAnswer):
         return f"provd could not read the options of the datacenter ({rules.reason})."
     return backups.why_id_is_refused(rules, guest.vmid)

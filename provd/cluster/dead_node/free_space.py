@@ -4,16 +4,16 @@ from collections.abc import Collection, Sequence
 
 from attrs import evolve
 
-from provd.cluster.dead_node.query import Inquiry
+from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.capacity import Fitting, usable
 from provd.domain.guests.recovery_options import GuestRemains, MissingRoom, restoration
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import Witnesses, each
+from provd.proxmox.read.probe import Probe, each
 from provd.proxmox.read.resources import read_room
 
 
 async def with_free_space(
-    fitting: Fitting, witnesses: Witnesses, online: Sequence[str], dead: Collection[str] = ()
+    fitting: Fitting, probe: Probe, online: Sequence[str], dead: Collection[str] = ()
 ) -> Fitting:
     """Ask for the storages that the restore writes to, and for others only if those are too small.
 
@@ -25,7 +25,7 @@ async def with_free_space(
         nodes = [node for node in online if node == fitting.node]
         if not nodes and (storage := fitting.defined.get(name)) is not None and storage.is_shared:
             nodes = [node for node in online if storage.is_on(node)]
-        if name not in dead and isinstance(answer := await witnesses.ask(nodes, read_room, name), int):
+        if name not in dead and isinstance(answer := await probe.ask(nodes, read_room, name), int):
             free[name] = usable(answer)
 
     await each(read, sorted(fitting.ordinary().storages))
@@ -34,16 +34,18 @@ async def with_free_space(
     return evolve(fitting, free=free)
 
 
-async def missing_at_home(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains) -> MissingRoom | None:
+async def missing_at_home(
+    guest_query: GuestQuery, guest: StoredGuest, found: GuestRemains
+) -> MissingRoom | None:
     """Return the room that a restore on the guest's own node lacks."""
-    if inquiry.is_rescue or found.backup is None:
+    if guest_query.is_rescue or found.backup is None:
         return None
     restored = restoration(found).restored
     storages = {disk.key: disk.storage for disk in guest.disks if disk.key in restored}
     fitting = Fitting(
-        guest=guest, backup=found.backup, storages=storages, node=guest.node, defined=inquiry.storages
+        guest=guest, backup=found.backup, storages=storages, node=guest.node, defined=guest_query.storages
     )
     if fitting.missing_room() is None:  # It needs no temporary copy.
         return None
-    dead = [name for name in inquiry.storages if inquiry.has_died(name, guest.node)]
-    return (await with_free_space(fitting, inquiry.witnesses, inquiry.view.online, dead)).missing_room()
+    dead = [name for name in guest_query.storages if guest_query.has_died(name, guest.node)]
+    return (await with_free_space(fitting, guest_query.probe, guest_query.view.online, dead)).missing_room()

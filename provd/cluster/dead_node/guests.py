@@ -18,7 +18,7 @@ from provd.cluster.dead_node.free_space import missing_at_home
 from provd.cluster.dead_node.lost_storages import known_servers, stopped_servers
 from provd.cluster.dead_node.misplaced_guests import with_advice_to_return
 from provd.cluster.dead_node.missing_paths import missing_paths
-from provd.cluster.dead_node.query import Inquiry
+from provd.cluster.dead_node.query import GuestQuery
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.final_backup import BackedUpGuest
@@ -38,7 +38,7 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read import services
 from provd.proxmox.read.guest_config import Volume, is_true
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, RunOn, Witnesses, each
+from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, RunOn, each
 
 Located = tuple[Place, str]
 """With a note."""
@@ -68,7 +68,7 @@ async def read_fates(
 
 
 @frozen(kw_only=True, eq=False)
-class FateReader(Inquiry):
+class FateReader(GuestQuery):
     @classmethod
     async def open(
         cls,
@@ -81,13 +81,13 @@ class FateReader(Inquiry):
         defined: Mapping[str, StorageDefinition] | None = None,
     ) -> tuple[Sequence[StoredGuest], "FateReader"]:
         """`defined` has the storages, if they were just read. Raises `ClusterFailed`."""
-        witnesses = Witnesses(run_on)
-        guests = await witnesses.ask(view.online, remains.read_guests, node, tuple(others))
+        probe = Probe(run_on)
+        guests = await probe.ask(view.online, remains.read_guests, node, tuple(others))
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
         storages: Mapping[str, StorageDefinition] | NoAnswer = defined or {}
         if guests and not defined:
-            storages = await witnesses.ask(view.online, remains.read_storages)
+            storages = await probe.ask(view.online, remains.read_storages)
         if isinstance(storages, NoAnswer):
             raise ClusterFailed(storages.reason)
         vmids = tuple(one.vmid for one in guests)
@@ -95,14 +95,14 @@ class FateReader(Inquiry):
             view.servers, guests, storages.values(), node, dead.settings if dead else None
         )
         return guests, cls(
-            witnesses=witnesses,
+            probe=probe,
             view=view,
             node=node,
             dead=dead or DeadNode(),
             storages=storages,
             vmids=vmids,
             servers=servers,
-            down=await stopped_servers(witnesses, view, servers, guests),
+            down=await stopped_servers(probe, view, servers, guests),
         )
 
     async def fate(self, guest: StoredGuest, backup: str = "") -> GuestFate:
@@ -151,11 +151,11 @@ class FateReader(Inquiry):
 
     async def _missing_paths(self, guest: StoredGuest) -> list[str]:
         """Return what its node lacks for it. The plan of a rescue compares that with all nodes itself."""
-        return [] if self.is_rescue else await missing_paths(self.witnesses, guest)
+        return [] if self.is_rescue else await missing_paths(self.probe, guest)
 
     async def _runs(self, guest: StoredGuest) -> bool:
         """The cluster can still list the status that the old system has reported."""
-        return await self.witnesses.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
+        return await self.probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
 
     async def _disk(self, guest: StoredGuest, volume: Volume) -> VolumeFate:
         """While a guest has the lock of a restore, a volume with the right name can be another one."""
@@ -201,7 +201,7 @@ class FateReader(Inquiry):
 
     async def _look_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
         is_remote = storage.is_shared and not storage.is_only_marked
-        listed = await self.witnesses.ask([home], remains.read_volumes, storage.storage)
+        listed = await self.probe.ask([home], remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE if is_remote else Place.UNKNOWN, listed.reason
         if volume.name in listed:
@@ -216,12 +216,12 @@ class FateReader(Inquiry):
             place = Place.DATA_DISK if self.is_rescue else Place.UNREACHABLE  # A rescue leaves it there.
             return place, f"{self.node} was the server of {storage.storage}"
         nodes = [one for one in self.view.online if storage.is_on(one)]
-        listed = await self.witnesses.ask(nodes, remains.read_volumes, storage.storage)
+        listed = await self.probe.ask(nodes, remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE, f"{storage.storage}: {listed.reason}"
         is_local = False
         if storage.is_directory:
-            directory = await self.witnesses.ask(nodes, remains.read_directory, storage.path)
+            directory = await self.probe.ask(nodes, remains.read_directory, storage.path)
             if isinstance(directory, NoAnswer) and volume.name in listed:
                 return Place.UNREACHABLE, f"{storage.storage}: {directory.reason}"
             is_local = isinstance(directory, NoAnswer) or not directory.is_remote
@@ -246,7 +246,7 @@ class FateReader(Inquiry):
             return self.saved_place(volume.name, home), ""
         if problem := await self._why_not_there(home, volume.name):
             return Place.UNKNOWN, problem
-        found = await self.witnesses.ask([home], remains.read_directory, volume.name)
+        found = await self.probe.ask([home], remains.read_directory, volume.name)
         if isinstance(found, NoAnswer):
             return Place.UNKNOWN, found.reason
         return Place.PRESENT, f"{volume.name} is empty" if found.is_empty else ""
@@ -265,18 +265,18 @@ class FateReader(Inquiry):
 
     async def _mounted_shares(self, node: str, path: str) -> list[Service]:
         """Return the shares that have this path on the node now."""
-        mounts = await self.witnesses.ask([node], remains.read_mounts)
+        mounts = await self.probe.ask([node], remains.read_mounts)
         if isinstance(mounts, NoAnswer):
             return []
         shares = services.of_node(node, "", [(source, unescape(target)) for source, target in mounts])
         return [share for share in shares if share.has_path(path)]
 
     async def is_remote(self, nodes: Sequence[str], path: str) -> bool:
-        found = await self.witnesses.ask(nodes, remains.read_directory, path)
+        found = await self.probe.ask(nodes, remains.read_directory, path)
         return not isinstance(found, NoAnswer) and found.is_remote
 
     async def _why_not_there(self, node: str, path: str) -> str:
-        absent = await self.witnesses.ask([node], remains.read_absent, (path,))
+        absent = await self.probe.ask([node], remains.read_absent, (path,))
         if isinstance(absent, NoAnswer):
             return absent.reason
         return f"{path} is missing or not mounted on {node}" if absent else ""
@@ -287,7 +287,7 @@ class FateReader(Inquiry):
             return evolve(found, unsearched=["other nodes"])
         targets = self.view.replica_nodes(guest.vmid)
         nodes = [one for one in self.view.online if targets and one != guest.node]
-        answers = await each(lambda node: self.witnesses.ask([node], remains.read_replicas), nodes)
+        answers = await each(lambda node: self.probe.ask([node], remains.read_replicas), nodes)
         replicas, unsearched = [], targets - {*nodes, guest.node, self.node}
         for node, datasets in zip(nodes, answers, strict=True):
             if isinstance(datasets, NoAnswer):

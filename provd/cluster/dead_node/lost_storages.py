@@ -14,7 +14,7 @@ from provd.host_os.restore.services import of_settings
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, Witnesses, each
+from provd.proxmox.read.probe import ClusterView, Probe, each
 
 
 def known_servers(
@@ -38,7 +38,7 @@ def _unlisted(guest: StoredGuest) -> Guest:
 
 
 async def stopped_servers(
-    witnesses: Witnesses, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
+    probe: Probe, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
 ) -> frozenset[int]:
     """Return the guests that are servers, and are known not to run.
 
@@ -50,7 +50,7 @@ async def stopped_servers(
             return True
         if guest.status == "running":
             return False
-        return await witnesses.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
+        return await probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
 
     every = {one.vmid: one for one in (*view.guests, *map(_unlisted, stored))}
     asked = [one for one in every.values() if servers.of_guest(one.vmid)]

@@ -7,17 +7,17 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.read import guests
 from provd.proxmox.read.guest_config import GuestConfig, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import NoAnswer, Witnesses
+from provd.proxmox.read.probe import NoAnswer, Probe
 
 
-async def missing_paths(witnesses: Witnesses, guest: StoredGuest) -> list[str]:
+async def missing_paths(probe: Probe, guest: StoredGuest) -> list[str]:
     """Ask the guest's node. Without an answer the list is empty, because each start asks again."""
     if not (names := dict(guests.needed_paths(guest))):
         return []
-    absent = await witnesses.ask([guest.node], guests.read_absent, tuple(names))
+    absent = await probe.ask([guest.node], guests.read_absent, tuple(names))
     if isinstance(absent, NoAnswer) or not absent:
         return []
-    unmounted = await witnesses.ask([guest.node], guests.read_unmounted, tuple(absent))
+    unmounted = await probe.ask([guest.node], guests.read_unmounted, tuple(absent))
     return [
         f"It cannot start, because {guest.node} lacks {one_line(name)}. "
         + _advice(guest, path, may_be_unmounted=isinstance(unmounted, NoAnswer) or path in unmounted)

@@ -84,7 +84,7 @@ class OldMachines:
                 return True
         return False
 
-    async def recent_look(self, host: Host) -> SignsOfLife:
+    async def recent_check(self, host: Host) -> SignsOfLife:
         """For a rescue, which has looked for its plan, and asks again before each guest."""
         async with self._looking:
             if (seen := self._seen.get(host.id)) and trio.current_time() < seen[0] + RECENT_SECONDS:

@@ -13,15 +13,15 @@ from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import Place
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Witnesses
+from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe
 
 LISTED_TOGETHER = 100
 """One command lists the backups of so many guests, because its output has a limit."""
 
 
 @frozen(kw_only=True, eq=False)
-class Inquiry:
-    witnesses: Witnesses
+class GuestQuery:
+    probe: Probe
     view: ClusterView
     node: str
     dead: DeadNode
@@ -61,9 +61,7 @@ class Inquiry:
     ) -> Sequence[backups.ListedBackup] | NoAnswer:
         start = self.vmids.index(guest.vmid) // LISTED_TOGETHER * LISTED_TOGETHER
         vmids = self.vmids[start : start + LISTED_TOGETHER]
-        if isinstance(
-            listed := await self.witnesses.ask(nodes, backups.read_backups, storage, vmids), NoAnswer
-        ):
+        if isinstance(listed := await self.probe.ask(nodes, backups.read_backups, storage, vmids), NoAnswer):
             return listed
         return [one for one in listed if one.vmid == guest.vmid and one.kind == guest.kind]
 

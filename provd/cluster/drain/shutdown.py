@@ -74,7 +74,7 @@ async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
 
 async def _running(context: Context) -> frozenset[int]:
     """The list of the cluster is some seconds old, so the member speaks for its own guests."""
-    listed = await context.services.admin.guests(None, avoid=context.witness)
+    listed = await context.services.admin.guests(None, avoid=context.avoided_node)
     elsewhere = {one.vmid for one in listed if one.node != context.node and one.status != "stopped"}
     return await restart_of(context).running_guests() | elsewhere
 
@@ -143,7 +143,7 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
         await pauses.wait()
     if not context.has_done("restart_member"):
         wanted = await _left_off(context)
-    listed = await context.services.admin.guests(None, avoid=context.witness)
+    listed = await context.services.admin.guests(None, avoid=context.avoided_node)
     here = wanted & {one.vmid for one in listed if one.node == context.node}
     said: Mapping[int, str] = {}
     if off := here - await restart.running_guests():

@@ -81,7 +81,7 @@ async def _end_maintenance_if_fit(context: Context) -> None:
 
 async def has_left_maintenance(context: Context) -> bool:
     """It waits for that. The only member of a cluster is never put there. Raises `ClusterFailed`."""
-    return not context.witness or await GuestMigration(context.services.admin).maintenance_ends(context)
+    return not context.avoided_node or await GuestMigration(context.services.admin).maintenance_ends(context)
 
 
 async def _end_maintenance_and_wait(context: Context) -> str:

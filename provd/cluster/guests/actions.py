@@ -13,7 +13,7 @@ from provd.cluster.dead_node import confirmation
 from provd.cluster.guests import ha, move_config, temporary_options, unfinished
 from provd.cluster.guests.backup_age import require_planned_age
 from provd.cluster.guests.move_config import UnfinishedMove
-from provd.cluster.guests.recheck import Look, Looks, run_on_node
+from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on_node
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
 from provd.domain.activity import Event, Level
@@ -46,11 +46,11 @@ class GuestActions:
     """Its methods raise `ClusterFailed` and `SshFailed`."""
 
     context: Context
-    looks: Looks
+    looks: GuestObserver
     order: GuestOrder
     declared_off: bool
 
-    async def bring(self) -> Look:
+    async def bring(self) -> GuestObservation:
         """Afterwards the guest is on a member that has all its disks, and no job points at a dead node."""
         await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
         look = await self._bring()
@@ -59,7 +59,7 @@ class GuestActions:
                 await self.context.services.replication.check_jobs(evolve(look.view, jobs=jobs))
         return look
 
-    async def _bring(self) -> Look:
+    async def _bring(self) -> GuestObservation:
         order, look = self.order, await self._look()
         if order.action is GuestAction.RESTORE and look.found.guest.is_node_online:
             notes = await settle(partial(run_on_node, self.context, look.stored.node), order.vmid)
@@ -73,7 +73,7 @@ class GuestActions:
             raise ClusterFailed(f"provd has not found all its disks. {look.found.message}")
         return await (self._restore_here if order.action is GuestAction.RESTORE else self._use_replica)(look)
 
-    async def start(self, look: Look) -> str:
+    async def start(self, look: GuestObservation) -> str:
         """Returns where it runs."""
         context, guest, node = self.context, look.found.guest, look.stored.node
         if not guest.is_node_online:
@@ -108,7 +108,7 @@ class GuestActions:
             lambda it: guest_progress.put(it.db, self.context.operation.id, progress)
         )
 
-    def _service(self, look: Look) -> HaService | None:
+    def _service(self, look: GuestObservation) -> HaService | None:
         """None also if provd has taken it from HA, and gives it back later."""
         context, service = self.context, look.view.service(self.order.vmid)
         taken = context.fleet.store.read(
@@ -116,7 +116,7 @@ class GuestActions:
         )
         return None if service and service.state == "ignored" and service.sid in taken else service
 
-    async def _look(self) -> Look:
+    async def _look(self) -> GuestObservation:
         look = await self.looks.at(self.order)
         await self._notice_return(look)
         return look
@@ -126,11 +126,11 @@ class GuestActions:
         was_offline = self.context.node not in self.looks.first.view.online
         return bool(self.order.target) or (self.order.action is GuestAction.REPLICA and was_offline)
 
-    async def _notice_return(self, look: Look) -> None:
+    async def _notice_return(self, look: GuestObservation) -> None:
         if self._leaves_dead_node and self.context.node in look.view.online:
             await confirmation.record_sign_of_life(self.context)
 
-    async def _require_home_off(self, look: Look) -> None:
+    async def _require_home_off(self, look: GuestObservation) -> None:
         """Refuse to start a moved guest whose node has run again: it may have newer data, or run it."""
         await self._notice_return(look)
         if self._leaves_dead_node and (reason := await confirmation.why_ended(self.context)):
@@ -146,7 +146,7 @@ class GuestActions:
                 f"`provd host guests {home} --start {self.order.vmid}`"
             )
 
-    async def _rescue(self, look: Look) -> Look:
+    async def _rescue(self, look: GuestObservation) -> GuestObservation:
         """HA, the old node or an earlier attempt may have done some of it since the plan."""
         order, guest = self.order, look.found.guest
         if await self.looks.is_running(look) or self._has_arrived(look):
@@ -164,7 +164,7 @@ class GuestActions:
             look
         )
 
-    def _has_arrived(self, look: Look) -> bool:
+    def _has_arrived(self, look: GuestObservation) -> bool:
         guest, config = look.found.guest, look.stored.config
         if not (guest.is_whole and guest.has_moved and guest.is_node_online):
             return False
@@ -175,7 +175,7 @@ class GuestActions:
         )
         return is_chosen and config.without(self.order.without) == config
 
-    def _has_own_disks(self, look: Look) -> bool:
+    def _has_own_disks(self, look: GuestObservation) -> bool:
         """On the target. A name on a local storage means another volume on each node."""
         guest = look.found.guest
         return not guest.is_unfinished and all(
@@ -184,7 +184,7 @@ class GuestActions:
             if not one.is_path and one.key not in self.order.without
         )
 
-    async def _use_replica(self, look: Look) -> Look:
+    async def _use_replica(self, look: GuestObservation) -> GuestObservation:
         order, guest, replica = self.order, look.found.guest, look.found.replica
         if replica is None or order.target not in ("", replica.node):
             raise ClusterFailed(f"provd does not start it from a replica. {look.found.message}")
@@ -194,7 +194,7 @@ class GuestActions:
         await self._name_losses(lacks, after, "replica")
         return after
 
-    async def _restore_here(self, look: Look) -> Look:
+    async def _restore_here(self, look: GuestObservation) -> GuestObservation:
         guest, backup = look.found.guest, look.found.backup
         if backup is None or not guest.is_node_online:
             scope = f" provd has only looked for the backup {one_line(self.order.backup)}."
@@ -214,7 +214,7 @@ class GuestActions:
         await self._name_losses(parts.lacking, after, "backup", *in_older_backups(guest.older))
         return after
 
-    async def _restore_on_target(self, look: Look) -> Look:
+    async def _restore_on_target(self, look: GuestObservation) -> GuestObservation:
         context, order, guest = self.context, self.order, look.found.guest
         parts = restoration(guest, elsewhere=True)
         if (replica := better_replica(guest, order.without)) is not None:
@@ -256,7 +256,7 @@ class GuestActions:
         await self._name_losses(lacks, after, "backup", *in_older_backups(guest.older))
         return after
 
-    def _storages(self, look: Look, keys: Collection[str]) -> dict[str, str]:
+    def _storages(self, look: GuestObservation, keys: Collection[str]) -> dict[str, str]:
         return {
             one.key: self.order.storages.get(one.key, one.storage)
             for one in look.stored.disks
@@ -284,7 +284,7 @@ class GuestActions:
 
     async def _move(
         self,
-        look: Look,
+        look: GuestObservation,
         target: str,
         dropped: Collection[str],
         copy: Backup | Replica | None = None,
@@ -350,12 +350,12 @@ class GuestActions:
             if one.key.startswith("unused") and one.storage not in shared
         ]
 
-    async def _require_free(self, look: Look) -> None:
+    async def _require_free(self, look: GuestObservation) -> None:
         """Neither its old system nor HA may run the guest at the same time."""
         guest, context, machines = look.found.guest, self.context, self.context.services.old_machines
         life = None
         if not guest.is_node_online:
-            life = await (machines.recent_look if self.order.target else machines.look)(context.host)
+            life = await (machines.recent_check if self.order.target else machines.look)(context.host)
         cluster = await context.services.admin.cluster(None)
         if not cluster.quorate:
             raise ClusterFailed("the cluster has no quorum, so its configuration cannot move")
@@ -394,7 +394,7 @@ class GuestActions:
         if lacking:
             raise ClusterFailed(f"{node} lacks {one_line(' and '.join(lacking))}")
 
-    async def _require_arrival(self, target: str, data: str) -> Look:
+    async def _require_arrival(self, target: str, data: str) -> GuestObservation:
         after = await self.looks.at(self.order, has_arrived=True)
         if after.stored.node != target or not after.found.guest.is_whole:
             raise ClusterFailed(f"it is not complete on {target}. {after.found.message}")
@@ -403,7 +403,7 @@ class GuestActions:
         )
         return after
 
-    def _accepted(self, look: Look, lacks: Collection[str]) -> list[str]:
+    def _accepted(self, look: GuestObservation, lacks: Collection[str]) -> list[str]:
         """The plan of a rescue has judged which bind mounts and devices its target has too."""
         paths = {one.key for one in look.stored.disks if self.order.target and not one.storage}
         lost = [key for key in lacks if key in self.order.without or key not in paths]
@@ -417,7 +417,7 @@ class GuestActions:
             start = f"provd host guests {self.context.host.hostname} --start {self.order.vmid}"
             raise ClusterFailed(refusal + (again if self.order.target else f": `{start} --accept-missing`"))
 
-    async def _pause_replication(self, look: Look) -> None:
+    async def _pause_replication(self, look: GuestObservation) -> None:
         """Remove the guest's jobs before it moves, because nothing may depend on a step after that."""
         guard, vmid = self.context.services.replication, self.order.vmid
         if jobs := [job.id for job in look.view.jobs_of(vmid)]:
@@ -429,7 +429,9 @@ class GuestActions:
         host_id, vmid = self.context.host_id, self.order.vmid
         await self.context.fleet.change(lambda it: guest_orders.set_came_without(it.db, host_id, vmid, keys))
 
-    async def _name_losses(self, keys: Collection[str], after: Look, copy: str, *notes: str) -> None:
+    async def _name_losses(
+        self, keys: Collection[str], after: GuestObservation, copy: str, *notes: str
+    ) -> None:
         attached = {one.key for one in after.stored.disks}
         if losses := ", ".join(f"{key} is {'empty' if key in attached else 'detached'}" for key in keys):
             message = f"guest {self.order.vmid} lacks data that its {copy} did not have: {losses}"

@@ -2,7 +2,7 @@
 
 import trio
 
-from provd.cluster.guests.recheck import Looks
+from provd.cluster.guests.recheck import GuestObserver
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed
@@ -46,7 +46,7 @@ async def disable(context: Context, service: HaService | None) -> bool:
     return True
 
 
-async def start(looks: Looks, service: HaService, node: str) -> str:
+async def start(looks: GuestObserver, service: HaService, node: str) -> str:
     """Returns where it runs, because HA can choose another member."""
     context = looks.context
     await context.services.gate.require_safe_start(context, service.vmid, node)

@@ -5,13 +5,13 @@ provd does not enable its HA service, because HA would start a guest without its
 
 from collections.abc import Iterator
 
-from provd.cluster.guests.recheck import Looks
+from provd.cluster.guests.recheck import GuestObserver
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestOrder
 from provd.proxmox.read.probe import ClusterView
 
 
-async def read(looks: Looks, order: GuestOrder) -> list[str]:
+async def read(looks: GuestObserver, order: GuestOrder) -> list[str]:
     """Returns sentences without their full stops."""
     before, context = looks.first.view, looks.context
     if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):

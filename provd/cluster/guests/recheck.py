@@ -18,7 +18,7 @@ from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guests import Run, StoredGuest
-from provd.proxmox.read.probe import AT_ONCE, ClusterView, NoAnswer, Witnesses, run_on
+from provd.proxmox.read.probe import AT_ONCE, ClusterView, NoAnswer, Probe, run_on
 from provd.recovery.replace.collect import dead_node
 from provd.system.ssh import Completed
 
@@ -33,14 +33,14 @@ async def run_on_node(context: Context, node: str, command: str) -> Completed:
 
 
 @frozen
-class Look:
+class GuestObservation:
     view: ClusterView
     stored: StoredGuest
     found: GuestFate
 
 
 @frozen(eq=False)
-class Looks:
+class GuestObserver:
     """Its methods raise `ClusterFailed` and `SshFailed`."""
 
     context: Context
@@ -63,20 +63,20 @@ class Looks:
         guests, reader = await FateReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
         return cls(context, reader, {one.vmid: one for one in guests})
 
-    async def at(self, order: GuestOrder, *, has_arrived: bool = False) -> Look:
+    async def at(self, order: GuestOrder, *, has_arrived: bool = False) -> GuestObservation:
         """It also updates the guest's entry in the list. If it `has_arrived`, its servers run."""
         context, vmids = self.context, (order.vmid,)
-        view, witnesses = await ClusterView.read(context.services.admin), Witnesses(self._ask)
+        view, probe = await ClusterView.read(context.services.admin), Probe(self._ask)
         nodes = sorted(view.online, key=lambda one: one != order.target)
-        guests = await witnesses.ask(nodes, remains.read_guests, "", vmids)
+        guests = await probe.ask(nodes, remains.read_guests, "", vmids)
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
         if not guests:
             raise ClusterFailed("the cluster does not have its configuration")
-        down = () if has_arrived else await stopped_servers(witnesses, view, self.first.servers, guests)
+        down = () if has_arrived else await stopped_servers(probe, view, self.first.servers, guests)
         reader = evolve(
             self.first,
-            witnesses=witnesses,
+            probe=probe,
             view=view,
             vmids=vmids,
             down=down,
@@ -85,9 +85,9 @@ class Looks:
         )
         found = await reader.fate(guests[0], order.backup)
         await context.fleet.change(lambda change: record(change, context.host_id, [found], adds=False))
-        return Look(view, guests[0], found)
+        return GuestObservation(view, guests[0], found)
 
-    async def is_running(self, look: Look) -> bool:
+    async def is_running(self, look: GuestObservation) -> bool:
         """The list of the cluster's guests is some seconds behind, so this asks the guest's node."""
         guest = look.found.guest
         return guest.is_node_online and await remains.is_running(self.on(guest.node), guest.kind, guest.vmid)

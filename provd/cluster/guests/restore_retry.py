@@ -12,7 +12,7 @@ from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import Run
-from provd.proxmox.read.probe import NoAnswer, Witnesses
+from provd.proxmox.read.probe import NoAnswer, Probe
 
 MOST_ENLARGEMENTS = 4
 
@@ -37,15 +37,15 @@ class RestoreFailed(ClusterFailed):
 
 async def run_fitted(run: Run, fitting: Fitting, attempt: Attempt) -> str:
     """Return the output of the attempt that has succeeded. Raises `ClusterFailed` and `SshFailed`."""
-    witnesses = Witnesses(lambda _, command: run(command))
+    probe = Probe(lambda _, command: run(command))
     if fitting.guest.kind == "lxc" and _depends_on_storage_types(fitting):
-        if isinstance(defined := await witnesses.ask([fitting.node], guests.read_storages), NoAnswer):
+        if isinstance(defined := await probe.ask([fitting.node], guests.read_storages), NoAnswer):
             raise ClusterFailed(f"provd could not read the storages: {defined.reason}")
         fitting = evolve(fitting, defined=defined)
     if fitting.ordinary().temporary:
-        fitting = await with_free_space(fitting, witnesses, [fitting.node])
+        fitting = await with_free_space(fitting, probe, [fitting.node])
     if fitting.guest.kind == "lxc":
-        return await _restore_container(fitting, attempt, witnesses)
+        return await _restore_container(fitting, attempt, probe)
     return await _restore_machine(fitting, attempt)
 
 
@@ -76,9 +76,7 @@ async def _restore_machine(fitting: Fitting, attempt: Attempt) -> str:
         raise exc.with_advice(f"At the first attempt, {failure}") from exc
 
 
-async def _restore_container(
-    fitting: Fitting, attempt: Attempt, witnesses: Witnesses, enlargements: int = 0
-) -> str:
+async def _restore_container(fitting: Fitting, attempt: Attempt, probe: Probe, enlargements: int = 0) -> str:
     recipe = fitting.best()
     try:
         return await attempt(recipe)
@@ -86,7 +84,7 @@ async def _restore_container(
         if not exc.lacked_room:
             raise
         failure = exc
-    fitting = await with_free_space(fitting, witnesses, [fitting.node])
+    fitting = await with_free_space(fitting, probe, [fitting.node])
     # After a stop, the storage is full, so a larger volume would only fill it again.
     may_grow = "stopped" not in failure.causes and enlargements < MOST_ENLARGEMENTS
     if not (sizes := fitting.larger_sizes(recipe, failure.paths) if may_grow else {}):
@@ -94,4 +92,4 @@ async def _restore_container(
         missing = fitting.missing_room()
         raise failure.with_advice(str(missing) if missing and missing.is_known else advice) from failure
     larger = evolve(fitting, enlarged={**fitting.enlarged, **sizes})
-    return await _restore_container(larger, attempt, witnesses, enlargements + 1)
+    return await _restore_container(larger, attempt, probe, enlargements + 1)

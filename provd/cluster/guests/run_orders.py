@@ -15,7 +15,7 @@ from attrs import Factory, define, frozen
 from provd.cluster.guests import ha, left_disabled, unfinished
 from provd.cluster.guests.actions import GuestActions
 from provd.cluster.guests.move_config import UnfinishedMove
-from provd.cluster.guests.recheck import Looks, run_on_node
+from provd.cluster.guests.recheck import GuestObserver, run_on_node
 from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import restore_probe
 from provd.cluster.infrastructure_guests.wait import wait_until_answers
@@ -40,7 +40,7 @@ async def carry_out(
     problems = []
     if wanted := list(orders):
         interrupted = {one.guest.vmid: one for one in await unfinished.read(context)}
-        looks = await Looks.open(context, wanted)
+        looks = await GuestObserver.open(context, wanted)
         jobs = {
             order.vmid: Job(rank, order, GuestActions(context, looks, order, declared_off))
             for rank, order in enumerate(in_order(wanted, looks.first.servers))
@@ -80,7 +80,7 @@ class Job:
 @frozen(eq=False)
 class Schedule:
     context: Context
-    looks: Looks
+    looks: GuestObserver
     jobs: Mapping[int, Job]
     interrupted: Mapping[int, UnfinishedMove]
     _restores: defaultdict[str, PriorityLimiter] = Factory(lambda: defaultdict(lambda: PriorityLimiter(1)))

@@ -94,7 +94,7 @@ def _as_it_is(stop_request: StopRequest, facts: StopFacts) -> StopRequest:
 
 
 @frozen
-class LastLook:
+class FinalCheck:
     checks: Sequence[Check] = ()
     votes: RequiredVotes = NO_VOTES
 
@@ -112,14 +112,14 @@ class Gate:
         *,
         also: Callable[[], Awaitable[str | None]] | None = None,
         seconds: float = math.inf,
-    ) -> LastLook:
+    ) -> FinalCheck:
         """The last look: wait until no condition objects, then take the membership lock and run `begin`.
 
         `also` returns another reason to wait. Raises `DeadlinePassed` after `seconds`, which begin again as
         long as a task runs.
         """
         stop_request = evolve(stop_request_of(context), is_due=True)
-        last = LastLook()
+        last = FinalCheck()
         reason = "another operation changes the cluster"
         stayed: list[int] | None = None
 
@@ -134,7 +134,7 @@ class Gate:
                 reason = str(exc)
                 raise
             stayed = [one.vmid for one in facts.guests] if facts.knows_guests else None
-            last = LastLook(conditions.check(due, facts), voters.required(due, facts))
+            last = FinalCheck(conditions.check(due, facts), voters.required(due, facts))
             found = conditions.obstacles(last.checks, context.safeguards)
             if any(one.name == tasks.NAME and one.waits for one in found):
                 patience.deadline = trio.current_time() + seconds
@@ -334,7 +334,7 @@ class Gate:
         read, away = context.fleet.store.read, partial(Away.read, except_for=context.operation.id)
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
-        avoid = self.reader.admin.witness_avoids(context.node) if may_be_alone else context.node
+        avoid = self.reader.admin.node_to_avoid(context.node) if may_be_alone else context.node
         survey = await self.connection.survey(context.password, avoid={avoid}, node_details=False)
         facts = StopFacts(
             name=context.node,

@@ -21,9 +21,9 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import read_room
-from provd.recovery.failback.collect import look_at
+from provd.recovery.failback.collect import observe_home
 from provd.recovery.failback.devices import HomeNode
-from provd.recovery.failback.record import save_look
+from provd.recovery.failback.record import save_observation
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
@@ -228,7 +228,7 @@ class GuestVolumes:
         self, host: Host, spares: Collection[Spare], datasets: Mapping[str, Dataset], used: Collection[str]
     ) -> None:
         guests = [spare.guest for spare in spares]
-        look, names = await look_at(self.admin, host, guests), {}
+        look, names = await observe_home(self.admin, host, guests), {}
         node = look.home.node
         for spare in spares:
             old, new = spare.volume.name, dated(spare.volume.name, spare.guest.at)
@@ -242,7 +242,7 @@ class GuestVolumes:
                 await remains.output_of(self._on(node), rename_command(self.vmid, old, new))
                 names[old] = new
         if names:
-            look = await look_at(self.admin, host, guests)
+            look = await observe_home(self.admin, host, guests)
         silent = {spare.volume.name for spare in spares if look.home.has(spare.volume.name) is None}
         silent |= {old for old, new in names.items() if not look.home.has(new)}
 
@@ -252,7 +252,7 @@ class GuestVolumes:
                 if new := names.get(spare.volume.name):
                     message = f"the old volume {spare.volume.name} on {node} is kept as {new}"
                     change.note(NewActivity(event=Event.GUEST_MOVES, message=message, host_id=host.id))
-            save_look(change.db, host.id, look)
+            save_observation(change.db, host.id, look)
 
         await self.fleet.change(save)
         if silent:

@@ -26,7 +26,7 @@ class GuestTask:
 
 
 @frozen(kw_only=True)
-class Look:
+class Observation:
     boot_id: str
     kernel: str
     versions: Mapping[str, str] | None = None
@@ -51,13 +51,13 @@ class Awaited(StrEnum):
 
 
 @frozen(kw_only=True)
-class Looks:
+class Observations:
     """What a result that is not final rests on. It is stored as JSON, so a new field needs a default."""
 
     node: str
     run_name: str
-    first: Look
-    last: Look | None = None
+    first: Observation
+    last: Observation | None = None
     guests: tuple[Guest, ...] | None = None
     """Those that ran anywhere in the cluster at first."""
     may_restart: tuple[int, ...] = ()
@@ -65,7 +65,7 @@ class Looks:
     awaited: Awaited | None = None
 
 
-def with_packages(result: UpdateResult, first: Look, last: Look) -> UpdateResult:
+def with_packages(result: UpdateResult, first: Observation, last: Observation) -> UpdateResult:
     """What one of the looks lacks stays as it is in `result`."""
     if (old := first.versions) is not None and (new := last.versions) is not None:
         names = sorted(name for name in {*old, *new} if old.get(name) != new.get(name))
@@ -77,20 +77,20 @@ def with_packages(result: UpdateResult, first: Look, last: Look) -> UpdateResult
     return result
 
 
-def with_boot(result: UpdateResult, first: Look, last: Look) -> UpdateResult:
+def with_boot(result: UpdateResult, first: Observation, last: Observation) -> UpdateResult:
     restarted = first.boot_id != last.boot_id
     return evolve(result, old_kernel=first.kernel, new_kernel=last.kernel, restarted=restarted)
 
 
 def with_guests(
-    result: UpdateResult, looks: Looks, now: Sequence[Guest] | None, *, kept_running: bool
+    result: UpdateResult, looks: Observations, now: Sequence[Guest] | None, *, kept_running: bool
 ) -> UpdateResult:
     running = tuple(one.vmid for one in now or () if one.status == "running")
     return evolve(result, guests=interrupted(looks, now, kept_running=kept_running), running=running)
 
 
 def interrupted(
-    looks: Looks, now: Sequence[Guest] | None, *, kept_running: bool
+    looks: Observations, now: Sequence[Guest] | None, *, kept_running: bool
 ) -> tuple[GuestResult, ...] | None:
     """`kept_running`: the last look is fresh, and shows that the node has not restarted."""
     if looks.guests is None or now is None:
@@ -126,12 +126,12 @@ def interrupted(
     return tuple(sorted(found, key=lambda one: (list(Interruption).index(one.interruption), one.vmid)))
 
 
-def _has_new_process(looks: Looks, vmid: int) -> bool:
+def _has_new_process(looks: Observations, vmid: int) -> bool:
     old, new = (one.processes.get(str(vmid)) if one else None for one in (looks.first, looks.last))
     return None not in (old, new) and old != new
 
 
-def _new_tasks(looks: Looks, vmid: int) -> list[GuestTask] | None:
+def _new_tasks(looks: Observations, vmid: int) -> list[GuestTask] | None:
     if looks.first.tasks is None or looks.last is None or looks.last.tasks is None:
         return None
     old = {one.upid for one in looks.first.tasks if one.ended is not None}

@@ -139,7 +139,7 @@ async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
         plan = await context.restore_plan()
         saved = installed(plan.old) if plan is not None else {}
         return newest([{name: one.version for name, one in saved.items() if one.version}]), []
-    if not context.has_temporary_key and not context.witness:
+    if not context.has_temporary_key and not context.avoided_node:
         return context.fleet.store.read(partial(_missed, context)), []
     found, unread = [], {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:

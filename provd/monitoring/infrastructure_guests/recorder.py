@@ -23,7 +23,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read import backups, services
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.probe import ClusterView, NoAnswer, Witnesses, each, run_on
+from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, each, run_on
 from provd.store import operations
 from provd.store.background_jobs.deferrals import cluster_excuse, node_excuse
 from provd.store.background_jobs.registry import Assignment
@@ -101,10 +101,8 @@ class ServerRecorder:
         """It adds to `gaps` why a part is missing. Raises `ClusterFailed`."""
         if survey.cluster is None or survey.guests is None or survey.storages is None:
             raise ClusterFailed("the cluster does not list its guests and storages")
-        online, witnesses = ClusterView.of(survey).online, Witnesses(partial(run_on, self.admin))
-        stored = await witnesses.ask(
-            online, remains.read_guests, "", tuple(one.vmid for one in survey.guests)
-        )
+        online, probe = ClusterView.of(survey).online, Probe(partial(run_on, self.admin))
+        stored = await probe.ask(online, remains.read_guests, "", tuple(one.vmid for one in survey.guests))
         if isinstance(stored, NoAnswer):
             raise ClusterFailed(stored.reason)
         configs, record = {one.vmid: one.config for one in stored}, self.connection.servers
@@ -115,7 +113,7 @@ class ServerRecorder:
         seen = await self._visit(online, survey.storages, gaps)
         record = after_visits(record, seen, [one.name for one in survey.cluster.nodes], survey.storages)
         record = await self._with_addresses(record, survey.guests, configs)
-        return await _with_backups(record, witnesses, survey, gaps)
+        return await _with_backups(record, probe, survey, gaps)
 
     async def _visit(
         self, online: Sequence[str], storages: Collection[Storage], gaps: list[str]
@@ -201,7 +199,7 @@ def after_visits(
     )
 
 
-async def _with_backups(record: Servers, witnesses: Witnesses, survey: Survey, gaps: list[str]) -> Servers:
+async def _with_backups(record: Servers, probe: Probe, survey: Survey, gaps: list[str]) -> Servers:
     """Only for guests that a storage for backups needs, because a listing can wake disks up."""
     storages = [one for one in survey.storages or () if "backup" in one.content and not one.disabled]
     vmids = tuple(sorted({vmid for one in storages for vmid in record.needed_for(one.id)}))
@@ -212,7 +210,7 @@ async def _with_backups(record: Servers, witnesses: Witnesses, survey: Survey, g
         nodes = [one for one in online if not storage.nodes or one in storage.nodes]
         nodes = [one for one in nodes if storage.shared or one == homes.get(guest.vmid)]
         if record.needed_for(storage.id) <= running:
-            found = await witnesses.ask(nodes, backups.read_backups, storage.id, vmids)
+            found = await probe.ask(nodes, backups.read_backups, storage.id, vmids)
             if not isinstance(found, NoAnswer):
                 return any(one.vmid == guest.vmid and not one.defect for one in found)
             if nodes and not guest.backups_on and guest.vmid in record.needed_for(storage.id):

@@ -32,7 +32,7 @@ async def note_moved_guests(context: Context) -> None:
         by_ha = {one.vmid for one in await admin.services(context.password) if not one.stays}
         places = {
             one.vmid: one.node
-            for one in await admin.guests(context.password, avoid=context.witness)
+            for one in await admin.guests(context.password, avoid=context.avoided_node)
             if one.vmid in had and one.vmid not in by_ha and one.node.lower() != context.node.lower()
         }
     may_restart = departure.guests is Guests.RESTART

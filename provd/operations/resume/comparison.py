@@ -34,7 +34,7 @@ async def read_cluster(context: Context) -> Cluster:
     """Raises `ClusterFailed`, also if the member that answers can have missed a change."""
     with trio.move_on_after(SECONDS):
         cluster = await context.services.admin.cluster(
-            context.password, avoid=context.witness, certificates=True
+            context.password, avoid=context.avoided_node, certificates=True
         )
         if not cluster.quorate and (cluster.is_frozen or cluster.without_node(context.node).offline):
             raise ClusterFailed("no node with quorum responds")

@@ -98,7 +98,7 @@ class _NotReached(NoAnswer):
 
 
 @frozen(eq=False)
-class Witnesses:
+class Probe:
     """For one look at the cluster: it asks a node each question once."""
 
     run_on: RunOn

@@ -16,7 +16,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.proxmox.read.probe import ClusterView, NoAnswer, T, Witnesses, each, run_on
+from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, T, each, run_on
 from provd.proxmox.read.resources import read_offers
 from provd.recovery.failback import commands
 from provd.recovery.failback.devices import HomeNode, is_same_guest, mapping_of, paths_of, volumes_of
@@ -24,7 +24,7 @@ from provd.recovery.failback.storage_route import unmarked_mounts
 
 
 @frozen(kw_only=True)
-class Look:
+class HomeObservation:
     view: ClusterView
     home: HomeNode
     configs: Mapping[int, StoredGuest]
@@ -42,7 +42,7 @@ class Look:
         volumes = (self.home.verified(one, guest) for one in guest.volumes)
         return evolve(guest, volumes=tuple(filter(None, volumes)))
 
-    def with_status(self, vmid: int, *, runs: bool) -> "Look":
+    def with_status(self, vmid: int, *, runs: bool) -> "HomeObservation":
         """The list of the cluster is some seconds behind the guest's node."""
         status = "running" if runs else "stopped"
         guests = [
@@ -52,9 +52,9 @@ class Look:
         return evolve(self, view=evolve(self.view, guests=guests))
 
 
-async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest]) -> Look:
+async def observe_home(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest]) -> HomeObservation:
     """Raises `ClusterFailed`, and `Conflict` if the host is not back."""
-    view, witnesses = await ClusterView.read(admin), Witnesses(partial(run_on, admin))
+    view, probe = await ClusterView.read(admin), Probe(partial(run_on, admin))
     member = view.cluster.node(host.hostname) if view.cluster is not None else None
     if view.cluster is None or member is None or not member.online:
         advice = f"{'Start it, or use' if member else 'Use'} `provd host replace {host.hostname}`"
@@ -64,15 +64,15 @@ async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest
         raise Conflict(f"the cluster has no quorum. Start its other nodes. {MAY_STAY_OFF}")
     node, lines = member.name, [line for one in guests for line in one.left]
     vmids = (*(one.vmid for one in guests), *(one.vmid for one in view.guests))
-    configs = {one.vmid: one for one in _said(await witnesses.ask([node], remains.read_guests, node, vmids))}
-    storages = _said(await witnesses.ask([node], remains.read_storages))
+    configs = {one.vmid: one for one in _said(await probe.ask([node], remains.read_guests, node, vmids))}
+    storages = _said(await probe.ask([node], remains.read_storages))
     named = {it.partition(":")[0] for line in lines for it in volumes_of(line)}
     named |= {it.storage for one in guests for it in GuestConfig(one.settings, False).volumes()}
     named |= {it.storage for one in guests if one.vmid in configs for it in configs[one.vmid].disks}
     asked = [
         one for one in storages.values() if one.is_on(node) and (one.storage in named or _has_disks(one))
     ]
-    answers = await each(lambda one: witnesses.ask([node], commands.read_times, node, one), asked)
+    answers = await each(lambda one: probe.ask([node], commands.read_times, node, one), asked)
     home = HomeNode(
         node=node,
         machine=str(host.mac),
@@ -86,24 +86,26 @@ async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest
         in_use=frozenset(it for one in configs.values() for it in _uses(one, node, view, storages)),
     )
     if paths := tuple(path for line in lines for path in paths_of(line)):
-        home = evolve(home, absent=frozenset(_said(await witnesses.ask([node], remains.read_absent, paths))))
+        home = evolve(home, absent=frozenset(_said(await probe.ask([node], remains.read_absent, paths))))
     if any(key.startswith("usb") for key, _ in lines):
-        home = evolve(home, usb=_said(await witnesses.ask([node], commands.read_usb)))
+        home = evolve(home, usb=_said(await probe.ask([node], commands.read_usb)))
     if any(map(mapping_of, lines)):
-        offers = _said(await witnesses.ask([node], read_offers, ()))
+        offers = _said(await probe.ask([node], read_offers, ()))
         home = evolve(home, mappings=frozenset(name for owner, name in offers.mappings if owner == node))
     away = [
         (one, it) for one in guests if (it := configs.get(one.vmid)) and it.node in {*view.online} - {node}
     ]
     places = sorted({(it.node, path) for one, it in away for path in unmarked_mounts(one, it).values()})
-    found = await each(partial(_is_share_of_both, witnesses, node), places)
-    return Look(view=view, home=evolve(home, shares=frozenset(compress(places, found))), configs=configs)
+    found = await each(partial(_is_share_of_both, probe, node), places)
+    return HomeObservation(
+        view=view, home=evolve(home, shares=frozenset(compress(places, found))), configs=configs
+    )
 
 
-async def _is_share_of_both(witnesses: Witnesses, home: str, place: tuple[str, str]) -> bool:
+async def _is_share_of_both(probe: Probe, home: str, place: tuple[str, str]) -> bool:
     """A container would also start on the empty mount point, and write to the disk of the node."""
     node, path = place
-    here, there = await each(lambda one: witnesses.ask([one], remains.read_directory, path), [home, node])
+    here, there = await each(lambda one: probe.ask([one], remains.read_directory, path), [home, node])
     return not isinstance(here, NoAnswer) and here.is_remote and here == there
 
 

@@ -21,7 +21,7 @@ from provd.recovery.failback import commands
 from provd.recovery.failback.devices import Belongings, swapped
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.recovery.failback.record import planner_for
-from provd.recovery.failback.rename_volumes import make_way, saved_look
+from provd.recovery.failback.rename_volumes import make_way, observe_and_save
 from provd.recovery.failback.suspend import Surroundings
 from provd.store import unfinished_steps
 from provd.store.host_changes import Change
@@ -99,7 +99,7 @@ class GuestFailback:
 
     async def _look(self, guest: RescuedGuest) -> Planner:
         context, services = self.context, self.context.services
-        look = await saved_look(context, guest)
+        look = await observe_and_save(context, guest)
         if (stored := look.stored(guest)) and stored.node in look.view.online:
             runs = await guests.is_running(partial(self._around.run, stored.node), stored.kind, self.vmid)
             look = look.with_status(self.vmid, runs=runs)

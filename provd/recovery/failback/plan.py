@@ -22,7 +22,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import run_on
 from provd.proxmox.read.resources import read_room
 from provd.recovery.failback import storage_route
-from provd.recovery.failback.collect import Look
+from provd.recovery.failback.collect import HomeObservation
 from provd.recovery.failback.devices import Belongings, belongings
 
 
@@ -76,7 +76,7 @@ class PlannedFailback:
 @frozen(kw_only=True)
 class Planner:
     admin: ClusterAdmin
-    look: Look
+    look: HomeObservation
     servers: Servers
     kept: frozenset[str]
     """The names of the old volumes."""

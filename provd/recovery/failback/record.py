@@ -14,7 +14,7 @@ from provd.domain.operations import Kind
 from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest, Spare
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guests import StoredGuest
-from provd.recovery.failback.collect import Look
+from provd.recovery.failback.collect import HomeObservation
 from provd.recovery.failback.devices import is_same_guest
 from provd.recovery.failback.plan import Planner
 from provd.store import hosts, operations, unfinished_steps
@@ -102,7 +102,7 @@ def restore_record(db: Db, host_id: HostId, vmid: int, before: RescuedGuest | No
             failback.forget_spare(db, host_id, one.name)
 
 
-def save_look(db: Db, host_id: HostId, look: Look) -> None:
+def save_observation(db: Db, host_id: HostId, look: HomeObservation) -> None:
     for guest in failback.of(db, host_id).values():
         if (now := look.verified(guest)) != guest:
             failback.put(db, host_id, now)
@@ -113,7 +113,9 @@ def save_look(db: Db, host_id: HostId, look: Look) -> None:
             failback.put_spares(db, host_id, now.spares(now.volumes))
 
 
-def planner_for(db: Db, host_id: HostId, look: Look, admin: ClusterAdmin, protection: Protection) -> Planner:
+def planner_for(
+    db: Db, host_id: HostId, look: HomeObservation, admin: ClusterAdmin, protection: Protection
+) -> Planner:
     name, own = hosts.get(db, host_id).hostname, protection.own_guest.last
     others = (one for one in operations.active(db) if one.host_id != host_id)
     closed = {

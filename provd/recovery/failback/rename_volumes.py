@@ -10,17 +10,17 @@ from provd.domain.recovery.failback import RescuedGuest, Spare
 from provd.domain.recovery.old_volume_names import dated
 from provd.operations.context import Context
 from provd.recovery.failback import storage_route
-from provd.recovery.failback.collect import Look, look_at
+from provd.recovery.failback.collect import HomeObservation, observe_home
 from provd.recovery.failback.devices import HomeNode
-from provd.recovery.failback.record import save_look
+from provd.recovery.failback.record import save_observation
 from provd.recovery.failback.suspend import Surroundings
 from provd.store.recovery import failback
 
 
-async def saved_look(context: Context, guest: RescuedGuest) -> Look:
+async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObservation:
     """It saves which old volumes are gone or renamed, before a migration can use their names."""
-    look = await look_at(context.services.admin, context.host, [guest])
-    await context.fleet.change(lambda change: save_look(change.db, context.host_id, look))
+    look = await observe_home(context.services.admin, context.host, [guest])
+    await context.fleet.change(lambda change: save_observation(change.db, context.host_id, look))
     return look
 
 
@@ -38,7 +38,7 @@ async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volume
         command = rename_command(guest.vmid, old, new)
         if (done := await Surroundings(context, guest.vmid).run(home.node, command)).exit_status != 0:
             raise ClusterFailed(storage_route.not_renamed(old, home, done.last_lines))
-    after = (await saved_look(context, guest)).home
+    after = (await observe_and_save(context, guest)).home
     for old, new in names.items():
         if after.has(old) or not after.has(new):
             raise ClusterFailed(f"{home.node} does not list its old volume {old} as {new}")
@@ -49,7 +49,7 @@ async def make_way_back(context: Context, guest: Guest) -> str:
     if (record := next((one.guest for one in _kept(context) if one.guest.vmid == guest.vmid), None)) is None:
         return ""
     try:
-        look = await saved_look(context, record)
+        look = await observe_and_save(context, record)
         if (stored := look.configs.get(guest.vmid)) is None or stored.node == look.home.node:
             return ""
         kept = {one.volume.name for one in _kept(context)}

@@ -21,7 +21,7 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import run_on
 from provd.proxmox.ssh.shell import shell
 from provd.recovery.failback import commands
-from provd.recovery.failback.collect import Look
+from provd.recovery.failback.collect import HomeObservation
 from provd.recovery.failback.plan import PlannedFailback
 from provd.store import unfinished_steps
 from provd.store.guests import infrastructure_guests
@@ -42,7 +42,7 @@ class Surroundings:
     def record(self) -> RescuedGuest:
         return self.context.fleet.store.read(lambda db: failback.of(db, self.context.host_id))[self.vmid]
 
-    async def clear(self, look: Look, planned_failback: PlannedFailback) -> None:
+    async def clear(self, look: HomeObservation, planned_failback: PlannedFailback) -> None:
         """HA would stop a guest hard, and drops the storages of a migration."""
         if not (planned_failback.placement or planned_failback.moves or planned_failback.belongings.lines):
             return
@@ -126,7 +126,7 @@ class Surroundings:
         if problems:
             raise ClusterFailed("; ".join(problems))
 
-    async def _prepare_job(self, look: Look) -> None:
+    async def _prepare_job(self, look: HomeObservation) -> None:
         """A migration runs even a disabled job, and fails while the first run of a job copies the disks."""
         context, services = self.context, self.context.services
         for job in (job for job in look.view.jobs_of(self.vmid) if job.target == look.home.node):

@@ -129,7 +129,7 @@ class Aftermath(FateReader):
         return Left(_ON_THE_NODE.get(survival, Origin.UNKNOWN) if is_on_node else Origin.SHARED)
 
     async def in_replica(self, volume: Volume, node: str) -> Left:
-        datasets = await self.witnesses.ask([node], read_replicas)
+        datasets = await self.probe.ask([node], read_replicas)
         if isinstance(datasets, NoAnswer):
             return Left(Origin.UNKNOWN)
         at = datasets.get(self._dataset(node, volume))

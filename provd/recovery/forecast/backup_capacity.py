@@ -48,7 +48,7 @@ async def has_oversized_disk(death: Death, guest: StoredGuest, storage: str) -> 
 
 
 async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
-    jobs = await death.today.witnesses.ask(death.today.view.online, read_jobs)
+    jobs = await death.today.probe.ask(death.today.view.online, read_jobs)
     if isinstance(jobs, NoAnswer):
         return set()
     names = {job.storage for job in jobs.of(guest.vmid) if job.enabled and job.node in ("", guest.node)}
@@ -59,7 +59,7 @@ async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
 
 async def _free(death: Death, node: str, storage: str) -> int | None:
     """Return the free bytes, or None if the cluster does not know them."""
-    offers = await death.today.witnesses.ask(death.today.view.online, read_offers, frozenset())
+    offers = await death.today.probe.ask(death.today.view.online, read_offers, frozenset())
     if isinstance(offers, NoAnswer) or (node, storage) in offers.members.inactive:
         return None
     return offers.members.room.get((node, storage))

@@ -153,7 +153,7 @@ class Causes:
         return Cause(Reason.STORAGE_DIES if dying else Reason.NO_JOB, dying, usable[0])
 
     async def _jobs(self, guest: StoredGuest) -> list[BackupJob]:
-        answer = await self.death.today.witnesses.ask(self.death.today.view.online, read_jobs)
+        answer = await self.death.today.probe.ask(self.death.today.view.online, read_jobs)
         return [] if isinstance(answer, NoAnswer) else answer.of(guest.vmid)
 
     async def _saved_into(self, guest: StoredGuest, volume: VolumeForecast) -> str:

@@ -74,7 +74,7 @@ class Forecaster:
             reader = evolve(reader, opened=self._opened)
             cards = {one.vmid: one.config.addresses for one in guests}
             old_system.connection.own_guest.recognize(survey.guests, cards)
-            own = await read_own_facts(self.copies, reader.witnesses, reader.view.online)
+            own = await read_own_facts(self.copies, reader.probe, reader.view.online)
             late = "the check ran out of time, because nodes or storages were slow to answer"
             found = [NodeForecast(node=one.hostname, at=survey.at, problem=late) for one in hosts]
             with trio.move_on_at(trio.current_effective_deadline() - SPARE_SECONDS):

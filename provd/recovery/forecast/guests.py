@@ -62,7 +62,7 @@ class Ways:
     ) -> list[StoredGuest]:
         """`rows` have servers before their clients. If one needs a second start, returns all that stay."""
         stranded, refused, left = {one.vmid: one for one in facts.guests}, [], []
-        uncompressed = UncompressedRoom(self.death.today.witnesses, facts)
+        uncompressed = UncompressedRoom(self.death.today.probe, facts)
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest

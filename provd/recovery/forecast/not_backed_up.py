@@ -75,7 +75,7 @@ async def left_out(
     if guest.kind != "lxc" or not backup:
         return []
     equipment = await _equipment(moment, guest)
-    jobs = await moment.witnesses.ask(moment.death.today.view.online, read_jobs)
+    jobs = await moment.probe.ask(moment.death.today.view.online, read_jobs)
     if isinstance(equipment, NoAnswer):
         return [_unread(EXCLUDE_PATH, f"/etc/vzdump.conf of {guest.node}")]
     if isinstance(jobs, NoAnswer):
@@ -102,7 +102,7 @@ def _in_device(moment: Aftermath, guest: StoredGuest, holder: Holder) -> Left:
 
 
 async def _equipment(moment: Aftermath, guest: StoredGuest) -> Equipment | NoAnswer:
-    return await moment.witnesses.ask([guest.node], read_equipment, guest.node)
+    return await moment.probe.ask([guest.node], read_equipment, guest.node)
 
 
 def _unread(key: str, what: str) -> VolumeForecast:

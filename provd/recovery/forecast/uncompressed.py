@@ -13,7 +13,7 @@ from provd.domain.guests.recovery_options import MissingRoom
 from provd.domain.recovery.rescue import PlannedGuest
 from provd.domain.text.wording import listed, size
 from provd.proxmox.read.guests import StoredGuest, read_logical_sizes
-from provd.proxmox.read.probe import NoAnswer, Witnesses
+from provd.proxmox.read.probe import NoAnswer, Probe
 from provd.recovery.rescue.facts import RescueFacts
 
 
@@ -21,7 +21,7 @@ from provd.recovery.rescue.facts import RescueFacts
 class UncompressedRoom:
     """The guests of one rescue share the free space, in the order in which they are asked for."""
 
-    witnesses: Witnesses
+    probe: Probe
     facts: RescueFacts
     _taken: Counter[tuple[str, str]] = Factory(Counter)
 
@@ -37,7 +37,7 @@ class UncompressedRoom:
         }
         if not datasets:
             return None
-        logical = await self.witnesses.ask([guest.node], read_logical_sizes)
+        logical = await self.probe.ask([guest.node], read_logical_sizes)
         if isinstance(logical, NoAnswer) or not logical.keys() >= set(datasets.values()):
             message = f"provd could not read how large {listed(list(datasets))} would be without compression."
             return MissingRoom(message, "", is_known=False)

@@ -32,12 +32,12 @@ async def _save(context: Context) -> None:
 async def _switch_off(context: Context) -> None:
     if await old_system_runs(context) or not _was_asked(context):
         await require_guests_off(context)
-        cluster = await context.services.admin.cluster(None, avoid=context.witness)
+        cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
         await guard_quorum(context, context.services.admin, cluster, context.membership.votes)
         await context.report(Event.MOVE_SHUTS_DOWN, f"shutting {context.node} down")
         await context.ask(power_off_command())
     await _until_off(context)
-    if context.witness:
+    if context.avoided_node:
         await lower_votes(context, declared_off=True)
     await context.report(Event.HOST_POWERED_OFF, " ".join(next_steps(context.operation.hostname)))
 
@@ -60,7 +60,7 @@ async def _until_off(context: Context) -> None:
 async def _is_off(context: Context) -> bool:
     if (await context.services.old_machines.look(context.host)).answers:
         return False
-    if not context.witness:
+    if not context.avoided_node:
         return True
     with suppress(ClusterFailed):
         return context.node in (await context.services.admin.cluster(None, avoid=context.node)).offline

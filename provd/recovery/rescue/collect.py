@@ -124,7 +124,7 @@ class RescueReader:
             nursery.start_soon(ask_survivors)
             guests = await _stranded(reader, stored, request, stopped)
             present, unread = await _present(reader, guests)
-            jobs = await reader.witnesses.ask(view.online, read_bound_jobs, node)
+            jobs = await reader.probe.ask(view.online, read_bound_jobs, node)
         if isinstance(offered := offers[0], NoAnswer):
             raise ClusterFailed(offered.reason)
         if isinstance(jobs, NoAnswer):
@@ -151,7 +151,7 @@ class RescueReader:
         snippets = frozenset(
             it for one in guests for it in one.config.snippets if not reader.has_died(it, reader.node)
         )
-        if isinstance(offers := await reader.witnesses.ask(nodes, read_offers, snippets), NoAnswer):
+        if isinstance(offers := await reader.probe.ask(nodes, read_offers, snippets), NoAnswer):
             return offers
         # Other paths are never taken along, and a look at one on a dead share would hang.
         paths = {
@@ -167,7 +167,7 @@ class RescueReader:
             if reader.has_died(storage, node):
                 return None
             if place in offers.members.inactive:
-                return await reader.witnesses.ask([node], _room_if_active, storage)
+                return await reader.probe.ask([node], _room_if_active, storage)
             return offers.members.room[place]
 
         places = [place for place in offers.members.room if place[0] in nodes]
@@ -196,7 +196,7 @@ def _unread(answers: Sequence[tuple[tuple[str, str], object]]) -> dict[str, str]
 
 async def _before_unfinished_moves(reader: FateReader, stored: Sequence[StoredGuest]) -> list[StoredGuest]:
     """The operation waits for an earlier attempt, or takes it back. Raises `ClusterFailed`."""
-    found = await reader.witnesses.ask(reader.view.online, move_config.read_unfinished, reader.node)
+    found = await reader.probe.ask(reader.view.online, move_config.read_unfinished, reader.node)
     if isinstance(found, NoAnswer):
         raise ClusterFailed(found.reason)
     guests = {one.vmid: one for one in (*stored, *(it.guest for it in found if not it.has_ended))}
@@ -233,11 +233,11 @@ async def _present(
         if reader.has_died(name, node):
             return False
         if name.startswith("/"):
-            found = await reader.witnesses.ask([node], remains.read_directory, name)
+            found = await reader.probe.ask([node], remains.read_directory, name)
             return found if isinstance(found, NoAnswer) else found.is_remote
         if (storage := reader.storages.get(name.partition(":")[0])) is None or not storage.is_on(node):
             return False
-        listed = await reader.witnesses.ask([node], remains.read_volumes, storage.storage)
+        listed = await reader.probe.ask([node], remains.read_volumes, storage.storage)
         return listed if isinstance(listed, NoAnswer) else name in listed
 
     waiting = [one for one in guests if not one.guest.runs]

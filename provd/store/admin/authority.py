@@ -20,7 +20,7 @@ class Authority:
         """Bring `refusal` up to date, within seconds."""
         await trio.lowlevel.checkpoint()
 
-    async def look_after_pause(self) -> None:
+    async def check_after_pause(self) -> None:
         """Like `look`, for a state that may be from before recovery copies were turned on."""
         await self.look()
 

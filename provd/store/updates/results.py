@@ -7,12 +7,12 @@ from attrs import asdict
 from cattrs import structure
 
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.updates.observations import Looks
+from provd.domain.updates.observations import Observations
 from provd.domain.updates.results import UpdateResult
 from provd.store.database import Db
 
 
-def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Looks | None = None) -> None:
+def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observations | None = None) -> None:
     """Without `looks`, the result is final."""
     db.execute(
         "INSERT OR REPLACE INTO update_results (operation_id, result, looks) VALUES (?, ?, ?)",
@@ -34,9 +34,9 @@ def of_each(db: Db, ids: Collection[OperationId]) -> dict[OperationId, UpdateRes
     return dict.fromkeys(ids, UpdateResult()) | found
 
 
-def looks_of(db: Db, operation_id: OperationId) -> Looks | None:
+def observations_of(db: Db, operation_id: OperationId) -> Observations | None:
     row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
-    return structure(json.loads(row["looks"]), Looks) if row and row["looks"] else None
+    return structure(json.loads(row["looks"]), Observations) if row and row["looks"] else None
 
 
 def left_open(db: Db, host_id: HostId) -> list[OperationId]:

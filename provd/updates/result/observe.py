@@ -6,7 +6,7 @@ from importlib.resources import files
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.domain.updates.observations import GuestTask, Look
+from provd.domain.updates.observations import GuestTask, Observation
 from provd.host_os.apt.commands import HEAD, LIST_INSTALLED, directory_of
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.scripts import Run
@@ -20,13 +20,13 @@ _TASK = re.compile(
 )
 
 
-async def look(run: Run, run_name: str, *, after_apt: bool = False) -> Look:
+async def look(run: Run, run_name: str, *, after_apt: bool = False) -> Observation:
     """`after_apt`: with the packages as that run has left them. Raises `ClusterFailed`."""
     found = named_facts(await run(shell(_SCRIPT, directory_of(run_name), "after" * after_apt), b""))
     if not (any(found["boot"]) and any(found["kernel"])):
         raise ClusterFailed("the node did not report its boot and its kernel")
     packages = _packages(found["package"]) if "packages" in found["read"] else {}
-    return Look(
+    return Observation(
         boot_id=found["boot"][0],
         kernel=one_line(found["kernel"][0]),
         # Without its database, dpkg lists nothing and succeeds.

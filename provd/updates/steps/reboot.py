@@ -67,7 +67,7 @@ async def _restart(context: Context) -> None:
 
 
 async def _arm(context: Context) -> None:
-    cluster = await context.services.admin.cluster(None, avoid=context.witness)
+    cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
     others = cluster.without_node(context.node).nodes
     peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
     progress, ask = context.update_progress, partial(context.ask, seconds=SLOW_SECONDS)
@@ -97,7 +97,7 @@ async def _withdraw(context: Context, before: Running) -> bool:
 
 async def _is_offline(context: Context) -> bool:
     """By the word of another member. Raises `ClusterFailed`."""
-    entry = (await context.services.admin.cluster(None, avoid=context.witness)).node(context.node)
+    entry = (await context.services.admin.cluster(None, avoid=context.avoided_node)).node(context.node)
     return entry is None or not entry.online
 
 
@@ -109,7 +109,7 @@ async def _undo_restart(context: Context) -> None:
     with trio.move_on_after(OFFLINE_SECONDS):
         while True:
             with suppress(ClusterFailed):
-                if context.witness and await _is_offline(context):
+                if context.avoided_node and await _is_offline(context):
                     return
             with suppress(ClusterFailed, HostKeyMismatch):
                 if await _withdraw(context, before) or await has_restarted(context, before):
@@ -169,7 +169,7 @@ async def _reset_once(context: Context) -> bool:
     try:
         if not (
             await _is_offline(context)
-            if context.witness
+            if context.avoided_node
             else not context.has_unfinished(shutdown.START_AGAIN.name)
         ):
             return False

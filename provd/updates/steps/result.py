@@ -10,7 +10,14 @@ from attrs import evolve
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import OutsideFailed, Refused
-from provd.domain.updates.observations import Awaited, Look, Looks, with_boot, with_guests, with_packages
+from provd.domain.updates.observations import (
+    Awaited,
+    Observation,
+    Observations,
+    with_boot,
+    with_guests,
+    with_packages,
+)
 from provd.domain.updates.results import NOT_RECORDED, Interruption, UpdateResult
 from provd.operations.context import Context, restart_of
 from provd.operations.step import Step, Undo
@@ -40,13 +47,13 @@ async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], se
     return None
 
 
-async def _look(context: Context, seconds: float = READ_SECONDS) -> Look | None:
+async def _look(context: Context, seconds: float = READ_SECONDS) -> Observation | None:
     return await _read(context, "versions", partial(look, context.ask, context.run_name), seconds)
 
 
 async def _guests(context: Context, *, answers: bool = True) -> list[Guest]:
     """The list of the cluster is some seconds old, so a node that answers speaks for its own guests."""
-    listed = await context.services.admin.guests(None, avoid=context.witness)
+    listed = await context.services.admin.guests(None, avoid=context.avoided_node)
     if not answers or all(one.node != context.node for one in listed):
         return list(listed)
     running = await restart_of(context).running_guests()
@@ -58,15 +65,15 @@ async def _guests(context: Context, *, answers: bool = True) -> list[Guest]:
     ]
 
 
-def _looks(context: Context) -> Looks | None:
-    return context.fleet.store.read(lambda db: results.looks_of(db, context.operation.id))
+def _looks(context: Context) -> Observations | None:
+    return context.fleet.store.read(lambda db: results.observations_of(db, context.operation.id))
 
 
 def _result(context: Context) -> UpdateResult:
     return context.fleet.store.read(lambda db: results.of(db, context.operation.id))
 
 
-async def _put(context: Context, result: UpdateResult, looks: Looks | None) -> None:
+async def _put(context: Context, result: UpdateResult, looks: Observations | None) -> None:
     await context.fleet.change(lambda it: results.put(it.db, context.operation.id, result, looks))
 
 
@@ -75,7 +82,7 @@ async def _note_state(context: Context) -> str:
         return NOT_RECORDED
     guests = await _read(context, "guests", partial(_guests, context), READ_SECONDS)
     away = context.fleet.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
-    looks = Looks(
+    looks = Observations(
         node=context.node,
         run_name=context.run_name,
         first=first,
@@ -93,7 +100,7 @@ async def record_so_far(context: Context) -> None:
         await _put(context, result, evolve(looks, last=found))
 
 
-def _awaited(context: Context, found: Look | None) -> Awaited | None:
+def _awaited(context: Context, found: Observation | None) -> Awaited | None:
     progress = context.update_progress
     if (before := progress.before_restart) is not None:
         return Awaited.RESTART if found is None or found.boot_id == before.boot_id else None
@@ -101,7 +108,9 @@ def _awaited(context: Context, found: Look | None) -> Awaited | None:
     return Awaited.APT if progress.before_apt is not None and is_unseen else None
 
 
-async def _compare(context: Context, looks: Looks, seconds: float) -> tuple[UpdateResult, Looks]:
+async def _compare(
+    context: Context, looks: Observations, seconds: float
+) -> tuple[UpdateResult, Observations]:
     found = await _look(context, seconds)
     guests = await _read(context, "guests", partial(_guests, context, answers=found is not None), seconds)
     looks = evolve(looks, last=found or looks.last, awaited=_awaited(context, found))
@@ -117,7 +126,7 @@ async def _compare(context: Context, looks: Looks, seconds: float) -> tuple[Upda
     return evolve(result, is_partial=is_partial and result.is_recorded), looks
 
 
-def _may_settle(result: UpdateResult, looks: Looks) -> bool:
+def _may_settle(result: UpdateResult, looks: Observations) -> bool:
     tasks = set((looks.last and looks.last.tasks) or ()).difference(looks.first.tasks or ())
     moving = {one.vmid for one in tasks if one.verb == "migrate" or one.ended is None}
     moving |= {one.vmid for one in looks.guests or () if one.node != looks.node and one.kind == "lxc"}

@@ -37,7 +37,7 @@ async def _read(context: Context) -> Running:
 
 async def _running_guests(context: Context) -> dict[int, str]:
     """With their nodes."""
-    guests = await context.services.admin.guests(None, avoid=context.witness)
+    guests = await context.services.admin.guests(None, avoid=context.avoided_node)
     return {one.vmid: one.node for one in guests if one.status == "running"}
 
 
@@ -56,7 +56,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
     running = await _read(context)
     if running.stopped:
         return f"these services do not run: {', '.join(running.stopped)}"
-    cluster = await context.services.admin.cluster(None, avoid=context.witness)
+    cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
     if (entry := cluster.node(context.node)) is None or not entry.online:
         return "the cluster does not list it as online"
     if not cluster.quorate:
@@ -115,8 +115,8 @@ async def _verify(context: Context) -> None:
             advice=[f"Look at `journalctl -b` on {node}. The next attempt takes it as it is then."],
         )
     await _require_finished_packages(context)
-    entry = (await admin.cluster(None, avoid=context.witness)).node(node)
-    if context.witness and entry is not None and entry.address is not None:
+    entry = (await admin.cluster(None, avoid=context.avoided_node)).node(node)
+    if context.avoided_node and entry is not None and entry.address is not None:
         compare = partial(admin.compare_certificate, node, entry.address, None)
         await wait_for_certificate(node, compare, partial(context.report, Event.JOIN_CERTIFICATE))
     await context.report(Event.UPDATE_VERIFIED, f"{node} is online, and its services run")

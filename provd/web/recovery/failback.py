@@ -13,7 +13,7 @@ from provd.domain.operations import Kind, OperationOptions
 from provd.domain.recovery.failback import ReturnOrders, Spare
 from provd.domain.text.wording import guest_label, listed
 from provd.recovery.failback import record
-from provd.recovery.failback.collect import Look, look_at
+from provd.recovery.failback.collect import HomeObservation, observe_home
 from provd.recovery.failback.operation import resolved
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.store import operations
@@ -96,12 +96,12 @@ async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
 
     def save(change: Change) -> None:
         require_idle(change.db)  # A return that has begun meanwhile renames volumes.
-        record.save_look(change.db, host.id, look)
+        record.save_observation(change.db, host.id, look)
 
     guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
     try:
         read(require_idle)
-        look = await look_at(admin, host, [*guests.values(), *(one.guest for one in spares)])
+        look = await observe_home(admin, host, [*guests.values(), *(one.guest for one in spares)])
     except Conflict as exc:
         if recorded := [one.volume.name for one in read(lambda db: failback.old_volumes(db, host.id))]:
             note = f"provd has recorded these old volumes on it: {listed(recorded, 20)}"
@@ -158,7 +158,7 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
     }
 
 
-def _comparison(spare: Spare, look: Look, in_use: str | None) -> str:
+def _comparison(spare: Spare, look: HomeObservation, in_use: str | None) -> str:
     guest, stored = spare.guest, look.stored(spare.guest)
     state = "was created or changed after" if spare.volume.is_newer else "has the data from before"
     old = f"{spare.volume.name} on {look.home.node} {state} the rescue of {guest.at:%F %R} UTC."

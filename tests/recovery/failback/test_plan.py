@@ -11,7 +11,7 @@ from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.recovery.failback import storage_route
-from provd.recovery.failback.collect import Look, _has_disks
+from provd.recovery.failback.collect import HomeObservation, _has_disks
 from provd.recovery.failback.devices import HomeNode, belongings, is_same_guest
 
 AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
@@ -37,7 +37,7 @@ def rescued(*left, **settings):
 
 def given(line, guest, **changes):
     home = evolve(HOME, **changes)
-    return belongings(Look(view=None, home=home, configs={}).verified(rescued(line)), guest, home)
+    return belongings(HomeObservation(view=None, home=home, configs={}).verified(rescued(line)), guest, home)
 
 
 @pytest.mark.parametrize(

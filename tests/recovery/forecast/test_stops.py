@@ -16,7 +16,7 @@ from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.secrets import Secret
 from provd.monitoring.notifications.destinations import server_in
 from provd.monitoring.notifications.notifier import Target
-from provd.proxmox.read.probe import Witnesses
+from provd.proxmox.read.probe import Probe
 from provd.recovery.forecast.side_effects import own_facts
 from provd.recovery.forecast.side_effects.alert_delivery import of_alarm
 from provd.recovery.forecast.side_effects.downtime import Downtime
@@ -80,7 +80,7 @@ async def read(node, *urls, beat="", places=(), topics=frozenset(Topic)):
     copies.contents.config.heartbeat.url = Secret(beat) if beat else None
     targets = (Target(name=f"t{n}", topics=topics, url=Secret(url)) for n, url in enumerate(urls))
     copies.contents.notifier.targets = {one.name: one for one in targets}
-    return await read_own_facts(copies, Witnesses(lambda _, command: node.run(command)), ["pve1"])
+    return await read_own_facts(copies, Probe(lambda _, command: node.run(command)), ["pve1"])
 
 
 def test_a_router_stops_and_a_name_server_unless_there_is_a_spare():
@@ -275,5 +275,5 @@ async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volum
 
 
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
-    own = await read_own_facts(parts.recovery.copies, Witnesses(Mock()), ["pve1"])
+    own = await read_own_facts(parts.recovery.copies, Probe(Mock()), ["pve1"])
     assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)

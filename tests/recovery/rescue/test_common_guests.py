@@ -15,7 +15,7 @@ from provd.domain.recovery.rescue import RescueRequest
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read import backups, guests
 from provd.proxmox.read.migrations import _container
-from provd.proxmox.read.probe import Witnesses
+from provd.proxmox.read.probe import Probe
 from provd.recovery.failback import collect, storage_route
 from provd.recovery.rescue.decide import decide
 from recovery.failback.test_plan import HOME, given, rescued, stored
@@ -79,8 +79,8 @@ async def test_a_bare_mount_point_is_no_share(tmp_path, here, there, is_share):
     for node, file_system in zip(nodes.values(), (here, there), strict=True):
         node.program("findmnt", f"echo {file_system}")
         node.put("films/one", "")
-    witnesses = Witnesses(lambda name, command: nodes[name].run(command))
-    assert await collect._is_share_of_both(witnesses, "pve3", ("pve1", "/films")) is is_share
+    probe = Probe(lambda name, command: nodes[name].run(command))
+    assert await collect._is_share_of_both(probe, "pve3", ("pve1", "/films")) is is_share
 
 
 async def test_a_failed_migration_leaves_no_mark_on_a_share(tmp_path):

@@ -15,7 +15,7 @@ from provd.domain.activity import Activity, Event
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
 from provd.domain.operations import Kind, Outcome
-from provd.domain.updates.observations import Look, Looks, with_guests
+from provd.domain.updates.observations import Observation, Observations, with_guests
 from provd.domain.updates.packages import Package
 from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
 from provd.domain.updates.schedule import Opening, Run, RunResult
@@ -146,9 +146,9 @@ async def test_a_rollout_that_has_lost_a_node_is_not_done(parts, drop, why):
 def with_files(before, after):
     """The result of pve2, whose guest has these states. None: the cluster does not answer."""
     guest = partial(Guest, vmid=104, kind="qemu", node="pve2", name="files")
-    look = Look(boot_id="1", kernel="6.17.2", tasks=())
+    look = Observation(boot_id="1", kernel="6.17.2", tasks=())
     ran = (guest(status=before),) if before == "running" else ()
-    looks = Looks(node="pve2", run_name="1", first=look, last=look, guests=ran)
+    looks = Observations(node="pve2", run_name="1", first=look, last=look, guests=ran)
     return with_guests(UpdateResult(), looks, after and [guest(status=after)], kept_running=True)
 
 

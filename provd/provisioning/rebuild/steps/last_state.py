@@ -52,7 +52,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     saved = await open_cluster_files(old_system, stored) if stored is not None else None
     if saved is None or any(cluster_changes(saved.files, cluster)):
         raise _not_saved(context, "provd cannot read its copy of /etc/pve back")
-    guests = await context.services.admin.guests(context.password, avoid=context.witness)
+    guests = await context.services.admin.guests(context.password, avoid=context.avoided_node)
     own = {one.vmid for one in guests if one.node == context.node}
     if context.node not in saved.nodes or own - {one.vmid for one in saved.guests}:
         raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
@@ -75,7 +75,7 @@ async def require_guests_off(context: Context) -> None:
     wanted = context.safeguards
     changed = [
         one.label
-        for one in await context.services.admin.guests(context.password, avoid=context.witness)
+        for one in await context.services.admin.guests(context.password, avoid=context.avoided_node)
         if one.node == context.node and one.vmid not in wanted.given_up
         if one.status == "running" or (wanted.stayed is not None and one.vmid not in wanted.stayed)
     ]

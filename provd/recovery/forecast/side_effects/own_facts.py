@@ -16,7 +16,7 @@ from provd.domain.guests.infrastructure_guests import Role, Service, literal
 from provd.domain.notifications import Topic
 from provd.monitoring.infrastructure_guests.probe import locate
 from provd.monitoring.notifications.destinations import server_in
-from provd.proxmox.read.probe import NoAnswer, Witnesses
+from provd.proxmox.read.probe import NoAnswer, Probe
 from provd.recovery.forecast.side_effects.downtime import Downtime
 from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now
@@ -50,7 +50,7 @@ class OwnFacts:
         return downtime.runs_provd or (self.guest is not None and self.guest.vmid in downtime.off)
 
 
-async def read_own_facts(copies: Copies, witnesses: Witnesses, online: Sequence[str]) -> OwnFacts:
+async def read_own_facts(copies: Copies, probe: Probe, online: Sequence[str]) -> OwnFacts:
     """One node looks all names up, because it also sees which network cards have those addresses."""
     notifier, beat = copies.contents.notifier, copies.contents.config.heartbeat.url
     targets = {
@@ -65,7 +65,7 @@ async def read_own_facts(copies: Copies, witnesses: Witnesses, online: Sequence[
             share = await directory.read_server(Path(copies.state.directory))
     hosts = sorted({one for one in (*targets.values(), heartbeat, share) if one and not _is_own(one)})
     asked = tuple(Service(role=Role.STORAGE if one == share else None, host=one) for one in hosts)
-    found = await witnesses.ask(online, locate, "", asked)
+    found = await probe.ask(online, locate, "", asked)
     located = dict(zip(hosts, asked if isinstance(found, NoAnswer) else found, strict=False))
 
     def destination(host: str | None) -> Destination:
