@@ -8,12 +8,12 @@ from contract.backends import ROOT
 from contract.scratch import SIZE
 from provd.admin.manual.pages import pages
 from provd.cluster.dead_node.detaching import detach_command
-from provd.domain.guests.recovery_options import GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.guests.recovery_options import GuestCondition, Place, VolumeCondition, recovery_of
 
 
 def advised_page(kind, lost, kept, at):
-    volumes = [VolumeFate(*lost, Place.ABSENT), VolumeFate(*kept, Place.PRESENT)]
-    message = fate_of(GuestRemains(vmid=100, kind=kind, node="pve1", volumes=volumes), at).message
+    volumes = [VolumeCondition(*lost, Place.ABSENT), VolumeCondition(*kept, Place.PRESENT)]
+    message = recovery_of(GuestCondition(vmid=100, kind=kind, node="pve1", volumes=volumes), at).message
     [name] = re.findall(r"`provd manual ([\w-]+)`", message)
     return pages()[name].text
 

@@ -14,7 +14,7 @@ from provd.cluster.guests.restore_volumes.slots import backup_of
 from provd.cluster.storage.location import backups_in
 from provd.domain.guests.recovery_options import (
     Backup,
-    GuestRemains,
+    GuestCondition,
     Place,
     restoration,
 )
@@ -125,8 +125,8 @@ class _Search:
 
 
 async def with_backup(
-    guest_query: GuestQuery, guest: StoredGuest, found: GuestRemains, wanted: str
-) -> GuestRemains:
+    guest_query: GuestQuery, guest: StoredGuest, found: GuestCondition, wanted: str
+) -> GuestCondition:
     """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
     listing, unsearched = await list_backups(guest_query, guest, wanted.partition(":")[0])
     search = _Search(guest_query, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))

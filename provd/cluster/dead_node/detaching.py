@@ -4,13 +4,13 @@ import shlex
 
 from attrs import evolve
 
-from provd.domain.guests.recovery_options import GuestFate, Place
+from provd.domain.guests.recovery_options import GuestRecovery, Place
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.sources import boot_disk
 
 
-def with_way_to_detach(found: GuestFate, stored: StoredGuest) -> GuestFate:
+def with_way_to_detach(found: GuestRecovery, stored: StoredGuest) -> GuestRecovery:
     """Only the owner knows whether that data is gone for good."""
     guest = found.guest
     missing = [one for one in guest.volumes if not one.is_found]

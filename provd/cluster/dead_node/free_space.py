@@ -6,7 +6,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.capacity import Fitting, usable
-from provd.domain.guests.recovery_options import GuestRemains, MissingRoom, restoration
+from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, restoration
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import Probe, each
 from provd.proxmox.read.resources import read_room
@@ -35,7 +35,7 @@ async def with_free_space(
 
 
 async def missing_at_home(
-    guest_query: GuestQuery, guest: StoredGuest, found: GuestRemains
+    guest_query: GuestQuery, guest: StoredGuest, found: GuestCondition
 ) -> MissingRoom | None:
     """Return the room that a restore on the guest's own node lacks."""
     if guest_query.is_rescue or found.backup is None:

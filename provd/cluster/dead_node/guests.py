@@ -25,12 +25,12 @@ from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Service
 from provd.domain.guests.recovery_options import (
     GONE,
-    GuestFate,
-    GuestRemains,
+    GuestCondition,
+    GuestRecovery,
     Place,
     Replica,
-    VolumeFate,
-    fate_of,
+    VolumeCondition,
+    recovery_of,
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.restore.mounts import unescape
@@ -44,7 +44,7 @@ Located = tuple[Place, str]
 """With a note."""
 
 
-async def read_fates(
+async def read_recoveries(
     run_on: RunOn,
     view: ClusterView,
     node: str,
@@ -52,11 +52,11 @@ async def read_fates(
     *,
     dead: DeadNode | None = None,
     backed_up_guests: Mapping[int, BackedUpGuest] = MappingProxyType({}),
-) -> Sequence[GuestFate]:
+) -> Sequence[GuestRecovery]:
     """Of the guests on `node`, and of the `others` wherever they are. Raises `ClusterFailed`."""
-    guests, reader = await FateReader.open(run_on, view, node, others, dead=dead)
+    guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead)
 
-    async def fate(guest: StoredGuest) -> GuestFate:
+    async def fate(guest: StoredGuest) -> GuestRecovery:
         """Another backup only counts if the final one is known to be of no use."""
         if (backed_up_guest := backed_up_guests.get(guest.vmid)) is not None and backed_up_guest.backup:
             found = await reader.fate(guest, backed_up_guest.backup)
@@ -68,7 +68,7 @@ async def read_fates(
 
 
 @frozen(kw_only=True, eq=False)
-class FateReader(GuestQuery):
+class RecoveryReader(GuestQuery):
     @classmethod
     async def open(
         cls,
@@ -79,7 +79,7 @@ class FateReader(GuestQuery):
         *,
         dead: DeadNode | None = None,
         defined: Mapping[str, StorageDefinition] | None = None,
-    ) -> tuple[Sequence[StoredGuest], "FateReader"]:
+    ) -> tuple[Sequence[StoredGuest], "RecoveryReader"]:
         """`defined` has the storages, if they were just read. Raises `ClusterFailed`."""
         probe = Probe(run_on)
         guests = await probe.ask(view.online, remains.read_guests, node, tuple(others))
@@ -105,12 +105,12 @@ class FateReader(GuestQuery):
             down=await stopped_servers(probe, view, servers, guests),
         )
 
-    async def fate(self, guest: StoredGuest, backup: str = "") -> GuestFate:
+    async def fate(self, guest: StoredGuest, backup: str = "") -> GuestRecovery:
         """With `backup`, no other one counts."""
         listed = next((one for one in self.view.guests if one.vmid == guest.vmid), None)
         service, is_online = self.view.service(guest.vmid), guest.node in self.view.online
         volumes = await self.disks(guest)
-        found = GuestRemains(
+        found = GuestCondition(
             vmid=guest.vmid,
             kind=guest.kind,
             name=guest.name or (listed.name if listed else ""),
@@ -131,10 +131,10 @@ class FateReader(GuestQuery):
         if not found.is_whole and not found.runs:
             found = await with_backup(self, guest, await self._with_replica(guest, found), backup)
             found = evolve(found, missing_room=await missing_at_home(self, guest, found))
-        fate = with_way_to_detach(fate_of(self.outage.explain(found), self.view.at), guest)
+        fate = with_way_to_detach(recovery_of(self.outage.explain(found), self.view.at), guest)
         return with_advice_to_return(fate, guest, self.node, self.view)
 
-    async def disks(self, guest: StoredGuest) -> list[VolumeFate]:
+    async def disks(self, guest: StoredGuest) -> list[VolumeCondition]:
         return await each(partial(self._disk, guest), guest.disks)
 
     async def _start_obstacles(self, guest: StoredGuest) -> list[str]:
@@ -157,14 +157,14 @@ class FateReader(GuestQuery):
         """The cluster can still list the status that the old system has reported."""
         return await self.probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
 
-    async def _disk(self, guest: StoredGuest, volume: Volume) -> VolumeFate:
+    async def _disk(self, guest: StoredGuest, volume: Volume) -> VolumeCondition:
         """While a guest has the lock of a restore, a volume with the right name can be another one."""
         storage = self.storages.get(volume.storage)
         if guest.config.settings.get("lock") != "create" or storage is None:
             return _unless_hidden(await self._volume(guest.node, volume), guest, storage)
         if guest.node != self.node and not storage.is_shared:
             place, note = await self._look_for(self.node, volume)
-            return VolumeFate(
+            return VolumeCondition(
                 volume.key, volume.name, Place.DATA_DISK if place is Place.PRESENT else place, note
             )
         found = await self._volume(guest.node, volume)
@@ -174,7 +174,7 @@ class FateReader(GuestQuery):
             return evolve(found, place=Place.UNKNOWN, note=f"{volume.name} may be half written")
         return evolve(found, place=Place.HALF_WRITTEN, note=volume.name)
 
-    async def _volume(self, home: str, volume: Volume) -> VolumeFate:
+    async def _volume(self, home: str, volume: Volume) -> VolumeCondition:
         place, note = await self._look_for(home, volume)
         if home != self.node and place in (Place.ABSENT, Place.UNKNOWN):
             # HA also moves a guest whose disks stay behind.
@@ -184,7 +184,7 @@ class FateReader(GuestQuery):
                 place, note = Place.DATA_DISK, f"of {self.node}{unread}"
             elif place is Place.ABSENT:
                 place = behind
-        return VolumeFate(volume.key, volume.name, place, note)
+        return VolumeCondition(volume.key, volume.name, place, note)
 
     async def _look_for(self, home: str, volume: Volume) -> Located:
         if reason := self.outage.why_dead(volume.name, home):
@@ -281,7 +281,7 @@ class FateReader(GuestQuery):
             return absent.reason
         return f"{path} is missing or not mounted on {node}" if absent else ""
 
-    async def _with_replica(self, guest: StoredGuest, found: GuestRemains) -> GuestRemains:
+    async def _with_replica(self, guest: StoredGuest, found: GuestCondition) -> GuestCondition:
         """A job shows its new direction only some time after its guest has moved, so all members count."""
         if self.view.jobs is None:
             return evolve(found, unsearched=["other nodes"])
@@ -307,7 +307,9 @@ class FateReader(GuestQuery):
         return storage.dataset_of(volume.name)
 
 
-def _unless_hidden(found: VolumeFate, guest: StoredGuest, storage: StorageDefinition | None) -> VolumeFate:
+def _unless_hidden(
+    found: VolumeCondition, guest: StoredGuest, storage: StorageDefinition | None
+) -> VolumeCondition:
     """A storage lists only the content that it allows. A container on ZFS runs without that."""
     if found.place is not Place.ABSENT or storage is None:
         return found

@@ -5,15 +5,17 @@ from datetime import datetime
 
 from attrs import evolve
 
-from provd.domain.guests.recovery_options import Fate, GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.forecast.expendable import guests_in
 from provd.domain.recovery.forecast.result import NodeForecast, Origin
 from provd.domain.text.wording import age
 
 
-def with_last_forecast(fate: GuestFate, forecasts: Collection[NodeForecast], at: datetime) -> GuestFate:
+def with_last_forecast(
+    fate: GuestRecovery, forecasts: Collection[NodeForecast], at: datetime
+) -> GuestRecovery:
     """Add what it saw. The fate stays unknown, because backups can have been made or deleted since."""
-    if fate.fate is not Fate.UNKNOWN or fate.guest.backup is not None:
+    if fate.fate is not RecoveryOption.UNKNOWN or fate.guest.backup is not None:
         return fate
     seen = [
         (forecast.at, guest)

@@ -8,7 +8,7 @@ from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server, Servers
-from provd.domain.guests.recovery_options import GuestRemains, Place
+from provd.domain.guests.recovery_options import GuestCondition, Place
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore.services import of_settings
 from provd.proxmox.read import guests as remains
@@ -72,7 +72,7 @@ class Outage:
         is_dead = found and all(one.vmid in self.down and one.proof is not Proof.NAME for one in found)
         return f"its server, guest {found[0].label}, does not run" if is_dead else ""
 
-    def explain(self, guest: GuestRemains) -> GuestRemains:
+    def explain(self, guest: GuestCondition) -> GuestCondition:
         """Add what it serves, and the servers for which it waits."""
         disks = [one.name for one in guest.volumes if one.place is Place.UNREACHABLE]
         known = self.servers.candidates.get(guest.vmid)

@@ -4,12 +4,14 @@ import shlex
 
 from attrs import evolve
 
-from provd.domain.guests.recovery_options import GuestFate, Place
+from provd.domain.guests.recovery_options import GuestRecovery, Place
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
 
 
-def with_advice_to_return(found: GuestFate, stored: StoredGuest, home: str, view: ClusterView) -> GuestFate:
+def with_advice_to_return(
+    found: GuestRecovery, stored: StoredGuest, home: str, view: ClusterView
+) -> GuestRecovery:
     if home not in view.online or not _needs_home(found, view):
         return found
     if view.jobs is None:
@@ -32,7 +34,7 @@ def with_advice_to_return(found: GuestFate, stored: StoredGuest, home: str, view
     return evolve(found, message=f"{found.message} {advice}{later}")
 
 
-def _needs_home(found: GuestFate, view: ClusterView) -> bool:
+def _needs_home(found: GuestRecovery, view: ClusterView) -> bool:
     """Its old node can also have a backup or a storage that the other one lacks."""
     guest = found.guest
     places = {one.place for one in guest.volumes if not (one.is_path and one.is_found)}

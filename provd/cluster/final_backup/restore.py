@@ -24,7 +24,7 @@ async def _bring_back(context: Context) -> str:
     try:
         if failed := await commands.resume(context.run, guests.values(), starts=False):
             raise ClusterFailed("; ".join(f"guest {vmid}: {why}" for vmid, why in failed.items()))
-        fates = await restore_steps.settled_fates(context)
+        fates = await restore_steps.settled_recoveries(context)
         # The owner may have removed a guest, or rescued it onto another node.
         here = guests.keys() & {one.guest.vmid for one in fates if not one.guest.has_moved}
         orders = [one for one in restore_steps.chosen(context) if one.vmid in here]

@@ -8,12 +8,12 @@ from typing import Self
 import trio
 from attrs import Factory, evolve, frozen
 
-from provd.cluster.dead_node.guests import FateReader
+from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import stopped_servers
 from provd.cluster.guests.task_list import record
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestOrder
-from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.read import guests as remains
@@ -36,7 +36,7 @@ async def run_on_node(context: Context, node: str, command: str) -> Completed:
 class GuestObservation:
     view: ClusterView
     stored: StoredGuest
-    found: GuestFate
+    found: GuestRecovery
 
 
 @frozen(eq=False)
@@ -44,7 +44,7 @@ class GuestObserver:
     """Its methods raise `ClusterFailed` and `SshFailed`."""
 
     context: Context
-    first: FateReader
+    first: RecoveryReader
     """Later looks keep what it knows about the storages, the servers and the old system."""
     guests: Mapping[int, StoredGuest]
     """As of the first look."""
@@ -60,7 +60,7 @@ class GuestObserver:
         run = partial(run_on_node, context)
         vmids, is_planned = [one.vmid for one in orders], any(one.target for one in orders)
         defined = context.services.rescue_reader.remembered(context.host).storages if is_planned else None
-        guests, reader = await FateReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
+        guests, reader = await RecoveryReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
         return cls(context, reader, {one.vmid: one for one in guests})
 
     async def at(self, order: GuestOrder, *, has_arrived: bool = False) -> GuestObservation:

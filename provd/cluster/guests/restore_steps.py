@@ -8,7 +8,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal import boot_steps
-from provd.cluster.dead_node.guests import read_fates
+from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore_volumes.commands import settle_command
 from provd.cluster.guests.run_orders import carry_out
@@ -16,7 +16,7 @@ from provd.cluster.guests.task_list import known_guests, record
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
-from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.read import guests as remains
@@ -70,14 +70,14 @@ async def list_discarded_guests(context: Context) -> None:
         await context.include(RESTORE_GUESTS.name)
 
 
-async def settled_fates(context: Context) -> Sequence[GuestFate]:
+async def settled_recoveries(context: Context) -> Sequence[GuestRecovery]:
     """It waits for the restores of an earlier attempt, and lists the guests. Raises `ClusterFailed`."""
     for order in chosen(context):
         await context.run(settle_command(order.vmid))
     return await _list(context, adds=True)
 
 
-def needs_of(found: GuestFate) -> tuple[int, ...]:
+def needs_of(found: GuestRecovery) -> tuple[int, ...]:
     """A guest that has a backup within reach does not fail with a server that may have a newer one."""
     if found.backup is None:
         return found.guest.waits_for
@@ -85,7 +85,7 @@ def needs_of(found: GuestFate) -> tuple[int, ...]:
 
 
 def worth_trying(
-    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestFate]
+    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestRecovery]
 ) -> list[GuestOrder]:
     """Leave out the restores for which the plan had no backup, and the search has found none.
 
@@ -98,7 +98,7 @@ def worth_trying(
 
 
 async def carry_out_in_order(
-    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestFate]
+    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestRecovery]
 ) -> list[str]:
     starting = {one.vmid for one in orders if one.start or one.action is GuestAction.START}
     needs = {one.guest.vmid: tuple(vmid for vmid in needs_of(one) if vmid in starting) for one in fates}
@@ -109,7 +109,7 @@ async def _restore(context: Context) -> str:
     tried = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
     orders = [one for one in chosen(context) if one.vmid not in tried]
     try:
-        fates = await settled_fates(context)
+        fates = await settled_recoveries(context)
         problems = await carry_out_in_order(context, worth_trying(context, orders, fates), fates)
         fates = await _list(context, adds=False) if orders else fates
     except ClusterFailed as exc:
@@ -135,19 +135,19 @@ async def _restore(context: Context) -> str:
     return said
 
 
-async def _list(context: Context, *, adds: bool) -> Sequence[GuestFate]:
+async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
     view = await ClusterView.read(context.services.admin)
     if context.node not in view.online:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.fleet.store.read(lambda db: known_guests(db, context.host_id))
     others = {*others, *given_up(context)}
-    fates = await read_fates(partial(run_on_node, context), view, context.node, others)
+    fates = await read_recoveries(partial(run_on_node, context), view, context.node, others)
     await context.fleet.change(partial(_record, context, fates, given_up(context), adds=adds))
     return fates
 
 
 def _record(
-    context: Context, fates: Sequence[GuestFate], lost: frozenset[int], change: Change, *, adds: bool
+    context: Context, fates: Sequence[GuestRecovery], lost: frozenset[int], change: Change, *, adds: bool
 ) -> None:
     """Unless the node has died, a guest that is whole and was not given up is off on purpose."""
     has_died = replace.current(change.db, context.host_id) is not None

@@ -6,11 +6,11 @@ from functools import partial
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node.disks import DeadNode, node_name
-from provd.cluster.dead_node.guests import read_fates
+from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, NotFound
 from provd.domain.guests.guest_orders import finding_of, is_open
-from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
 from provd.host_os.config_backup.read_node import OldSystem
 from provd.proxmox.read.probe import ClusterView, run_on
@@ -23,7 +23,7 @@ from provd.store.host_os import config_backup
 
 
 def record(
-    change: Change, host_id: HostId, fates: Sequence[GuestFate], *, adds: bool, provisional: bool = False
+    change: Change, host_id: HostId, fates: Sequence[GuestRecovery], *, adds: bool, provisional: bool = False
 ) -> None:
     """Without `adds`, only guests that are on the list count."""
     for found in fates:
@@ -65,10 +65,10 @@ class TaskList:
             raise ClusterFailed(f"{str(exc).removesuffix('.')}. {last_node}") from exc
         member = view.cluster.node(host.hostname) if view.cluster is not None else None
         is_offline = member is None or not member.online
-        fates: Sequence[GuestFate] = ()
+        fates: Sequence[GuestRecovery] = ()
         if is_offline or read(lambda db: guest_orders.of(db, host_id)):
             dead = await dead_node(self.old_system, host, member) if is_offline else DeadNode()
-            fates = await read_fates(
+            fates = await read_recoveries(
                 partial(run_on, self.old_system.admin),
                 view,
                 member.name if member is not None else node_name(host, dead.settings),

@@ -16,12 +16,12 @@ from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import (
     GONE,
-    Fate,
-    GuestFate,
-    GuestRemains,
+    GuestCondition,
+    GuestRecovery,
     Place,
-    VolumeFate,
-    fate_of,
+    RecoveryOption,
+    VolumeCondition,
+    recovery_of,
 )
 from provd.domain.hosts import Host
 from provd.domain.recovery.last_node import Revival
@@ -212,13 +212,13 @@ def held_back(files: ClusterFiles) -> Iterator[str]:
         yield "That needs an even number of nodes, all online."
 
 
-def saved_fates(
+def saved_recoveries(
     files: ClusterFiles,
     node: str,
     dead: DeadNode,
     at: datetime,
     record: Servers,
-) -> list[GuestFate]:
+) -> list[GuestRecovery]:
     """No node can look for disks or backups yet."""
     storages = files.storages
     own = [one for one in files.guests if one.node.lower() == node.lower()]
@@ -239,14 +239,16 @@ def saved_fates(
 
     needs_guests = with_backups and all(outage.why_dead(one, node) for one in with_backups)
 
-    def volume_fate(volume: Volume) -> VolumeFate:
+    def volume_condition(volume: Volume) -> VolumeCondition:
         storage = storages.get(volume.storage)
         is_unread = volume.storage and (storage is None or storage.is_shared)
-        return VolumeFate(volume.key, volume.name, Place.UNREACHABLE if is_unread else place_of(volume.name))
+        return VolumeCondition(
+            volume.key, volume.name, Place.UNREACHABLE if is_unread else place_of(volume.name)
+        )
 
-    def fate(guest: StoredGuest) -> GuestFate:
-        volumes = [volume_fate(one) for one in guest.disks]
-        remains = GuestRemains(
+    def fate(guest: StoredGuest) -> GuestRecovery:
+        volumes = [volume_condition(one) for one in guest.disks]
+        remains = GuestCondition(
             vmid=guest.vmid,
             kind=guest.kind,
             name=guest.name,
@@ -255,12 +257,12 @@ def saved_fates(
             machine=guest.machine,
             identity=guest.config.identity,
         )
-        found = fate_of(outage.explain(evolve(remains, unsearched=unsearched)), at)
+        found = recovery_of(outage.explain(evolve(remains, unsearched=unsearched)), at)
         if not with_backups and any(one.place in GONE for one in volumes):
             return evolve(
                 found, message=f"{found.message} The backups of {node} were on its old system disk."
             )
-        if found.fate is not Fate.UNKNOWN or needs_guests:
+        if found.fate is not RecoveryOption.UNKNOWN or needs_guests:
             return found
         losses = "".join(f"{one}. " for one in volumes if one.place in GONE)
         return evolve(found, message=f"{losses}provd looks for its disks and backups when {node} is back.")

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from attrs import field, frozen
 
-from provd.domain.guests.recovery_options import Fate, GuestFate, GuestRemains
+from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, RecoveryOption
 
 
 class GuestAction(StrEnum):
@@ -58,7 +58,7 @@ class Finding:
 
     name: str
     node: str
-    fate: Fate
+    fate: RecoveryOption
     message: str
     is_node_online: bool
     is_template: bool
@@ -76,7 +76,12 @@ class Finding:
 
         A `backup` that the order names is checked when the restore begins.
         """
-        lacks_disks = self.fate in (Fate.BACKUP, Fate.REPLICA, Fate.UNKNOWN, Fate.LOST)
+        lacks_disks = self.fate in (
+            RecoveryOption.BACKUP,
+            RecoveryOption.REPLICA,
+            RecoveryOption.UNKNOWN,
+            RecoveryOption.LOST,
+        )
         if action is GuestAction.RESTORE and backup and self.is_node_online and lacks_disks:
             return True
         return action in self.actions or (action is GuestAction.START and self.is_start_blocked)
@@ -93,7 +98,7 @@ class GuestTask:
     """The member was only offline. If it comes back with the guest's disks, nothing is left to do."""
 
 
-def finding_of(found: GuestFate) -> Finding:
+def finding_of(found: GuestRecovery) -> Finding:
     guest, replica = found.guest, found.replica
     backup = found.backup if guest.is_node_online else None
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
@@ -119,18 +124,18 @@ def finding_of(found: GuestFate) -> Finding:
     )
 
 
-def _may_have_source(guest: GuestRemains) -> bool:
+def _may_have_source(guest: GuestCondition) -> bool:
     """Only the plan of a rescue tells whether a node can take it."""
     has_disk = guest.is_whole or any(one.is_found and not one.key.startswith("mp") for one in guest.volumes)
     return not guest.is_unfinished and bool(has_disk or guest.replica or guest.backup or guest.waits_for)
 
 
-def is_open(found: GuestFate, task: GuestTask | None) -> bool:
+def is_open(found: GuestRecovery, task: GuestTask | None) -> bool:
     """Whether the guest belongs on the list. `task` is its entry, if it has one."""
     guest = found.guest
     if guest.runs or (guest.is_whole and guest.is_template):
         return False
     if task is None:
-        return found.fate is not Fate.MOVED
+        return found.fate is not RecoveryOption.MOVED
     is_back = guest.is_whole and guest.is_node_online and not guest.has_moved
     return not (task.is_provisional and is_back)

@@ -10,7 +10,7 @@ from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof, Server
 from provd.domain.text.wording import age
 
 
-class Fate(StrEnum):
+class RecoveryOption(StrEnum):
     """The best one that applies counts."""
 
     RECOVERED = "recovered"
@@ -66,7 +66,7 @@ _WHERE = {
 
 
 @frozen
-class VolumeFate:
+class VolumeCondition:
     key: str
     """Like `scsi0`."""
     name: str
@@ -133,7 +133,7 @@ class Replica:
 
 
 @frozen(kw_only=True)
-class GuestRemains:
+class GuestCondition:
     vmid: int
     kind: str
     """`qemu` or `lxc`."""
@@ -143,7 +143,7 @@ class GuestRemains:
     is_node_online: bool = False
     has_moved: bool = False
     """`node` is not the member that has died."""
-    volumes: Sequence[VolumeFate]
+    volumes: Sequence[VolumeCondition]
     runs: bool = False
     machine: str = ""
     """The machine type of a VM, like `pc-q35-10.1`."""
@@ -236,7 +236,7 @@ class VolumeSplit:
     """These may have survived, but cannot be attached. Then provd does not restore the guest."""
 
 
-def restoration(guest: GuestRemains, *, elsewhere: bool = False) -> VolumeSplit:
+def restoration(guest: GuestCondition, *, elsewhere: bool = False) -> VolumeSplit:
     """`elsewhere` is on another member, which cannot reach the disks of the dead one."""
     holds = guest.backup.holds if guest.backup is not None else frozenset()
     restored, kept, lacking, doubtful = (list[str]() for _ in range(4))
@@ -253,9 +253,9 @@ def restoration(guest: GuestRemains, *, elsewhere: bool = False) -> VolumeSplit:
 
 
 @frozen(kw_only=True)
-class GuestFate:
-    guest: GuestRemains
-    fate: Fate
+class GuestRecovery:
+    guest: GuestCondition
+    fate: RecoveryOption
     message: str
     backup: Backup | None = None
     """The one that provd can restore."""
@@ -265,13 +265,13 @@ class GuestFate:
     """provd cannot search for one yet, but the last forecast saw none that would survive."""
 
 
-def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
+def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
     if guest.is_unfinished:
         return _unfinished(guest)
     if guest.is_whole or (guest.has_moved and guest.runs):
         fate, message = _intact(guest)
         notes = "".join(f" {one}." for one in guest.volumes if one.note)
-        return GuestFate(
+        return GuestRecovery(
             guest=guest, fate=fate, message=" ".join([*_jobs(guest), message + notes, *guest.start_obstacles])
         )
     fate = _by_copies(guest)
@@ -283,7 +283,7 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
     if replica is not None:
         sentences.append(f"{replica.node} has a replica that is {age(replica.at, at)} old.")
         sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
-    if backup is not None and fate is not Fate.KEPT_DISK:
+    if backup is not None and fate is not RecoveryOption.KEPT_DISK:
         sentences.append(f"Its newest suitable backup is {age(backup.at, at)} old: {backup.volume}.")
         sentences += [
             *_lacking("The backup", split.lacking),
@@ -291,10 +291,10 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
             str(guest.missing_room or ""),
             guest.restore_obstacle,
         ]
-    if fate is not Fate.KEPT_DISK:
+    if fate is not RecoveryOption.KEPT_DISK:
         sentences += [*_doubts(guest, fate), _how_to_keep(guest)]
     can_move = (guest.is_node_online or not guest.has_moved) and not _has(guest, Place.UNREACHABLE)
-    return GuestFate(
+    return GuestRecovery(
         guest=guest,
         fate=fate,
         message=" ".join(filter(None, sentences)),
@@ -303,7 +303,7 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
     )
 
 
-def _unfinished(guest: GuestRemains) -> GuestFate:
+def _unfinished(guest: GuestCondition) -> GuestRecovery:
     backup = None if guest.restore_obstacle or restoration(guest).doubtful else guest.backup
     sentences = [
         "A restore runs, or was interrupted.",
@@ -313,50 +313,55 @@ def _unfinished(guest: GuestRemains) -> GuestFate:
         if backup
         else f"See {RESTORE_BY_HAND}.",
     ]
-    return GuestFate(guest=guest, fate=Fate.UNKNOWN, message=" ".join(filter(None, sentences)), backup=backup)
+    return GuestRecovery(
+        guest=guest, fate=RecoveryOption.UNKNOWN, message=" ".join(filter(None, sentences)), backup=backup
+    )
 
 
-def _intact(guest: GuestRemains) -> tuple[Fate, str]:
+def _intact(guest: GuestCondition) -> tuple[RecoveryOption, str]:
     if guest.has_moved and guest.ha_state:
         state = "runs" if guest.runs else f"does not run (HA state: {guest.ha_state})"
-        return Fate.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
+        return RecoveryOption.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
     if guest.has_moved:
-        return Fate.MOVED, f"It is on {guest.node}."
+        return RecoveryOption.MOVED, f"It is on {guest.node}."
     if _has(guest, Place.PRESENT):
-        return Fate.KEPT_DISK, f"Its disks are on {guest.node}."
-    return Fate.SHARED, "Its disks were found on shared storage." if guest.volumes else "It has no disks."
+        return RecoveryOption.KEPT_DISK, f"Its disks are on {guest.node}."
+    return (
+        RecoveryOption.SHARED,
+        "Its disks were found on shared storage." if guest.volumes else "It has no disks.",
+    )
 
 
-def _by_copies(guest: GuestRemains) -> Fate:
+def _by_copies(guest: GuestCondition) -> RecoveryOption:
     if _has(guest, Place.UNREACHABLE):
-        return Fate.UNKNOWN
+        return RecoveryOption.UNKNOWN
     if all(one.is_found or one.place is Place.DATA_DISK for one in guest.volumes):
-        return Fate.KEPT_DISK
+        return RecoveryOption.KEPT_DISK
     if _helps(guest.replica, guest):
-        return Fate.REPLICA
+        return RecoveryOption.REPLICA
     if _helps(guest.backup, guest):
-        return Fate.BACKUP
+        return RecoveryOption.BACKUP
     is_doubtful = guest.unsearched or guest.passed_over or guest.older or _has(guest, Place.UNKNOWN)
-    return Fate.UNKNOWN if is_doubtful else Fate.LOST
+    return RecoveryOption.UNKNOWN if is_doubtful else RecoveryOption.LOST
 
 
-def _has(guest: GuestRemains, place: Place) -> bool:
+def _has(guest: GuestCondition, place: Place) -> bool:
     return any(one.place is place for one in guest.volumes)
 
 
-def _helps(copy: Backup | Replica | None, guest: GuestRemains) -> bool:
+def _helps(copy: Backup | Replica | None, guest: GuestCondition) -> bool:
     """Whether it has a volume that was not found."""
     return copy is not None and any(one.key in copy.holds for one in guest.volumes if not one.is_found)
 
 
-def _beats_replica(guest: GuestRemains) -> bool:
+def _beats_replica(guest: GuestCondition) -> bool:
     backup, replica = guest.backup, guest.replica
     if backup is None or replica is None or guest.is_backup_chosen:
         return True
     return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
 
 
-def better_replica(guest: GuestRemains, without: Sequence[str] = ()) -> Replica | None:
+def better_replica(guest: GuestCondition, without: Sequence[str] = ()) -> Replica | None:
     """For a backup that the plan of a rescue could not read: it can turn out to be missing, or older."""
     guest = evolve(guest, volumes=[one for one in guest.volumes if one.key not in without])
     return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
@@ -370,7 +375,7 @@ def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:
         yield f"On its own node, provd restores {restored} and keeps {kept}."
 
 
-def _how_to_keep(guest: GuestRemains) -> str:
+def _how_to_keep(guest: GuestCondition) -> str:
     """The warning for a guest that is not whole. It needs no backup, because the owner may know of one."""
     volumes = (one for one in guest.volumes if one.place not in GONE and not one.is_path)
     if not (left := ", ".join(f"{one.key} ({one.name})" for one in volumes)):
@@ -381,10 +386,10 @@ def _how_to_keep(guest: GuestRemains) -> str:
     )
 
 
-def _losses(guest: GuestRemains, fate: Fate) -> Iterator[str]:
+def _losses(guest: GuestCondition, fate: RecoveryOption) -> Iterator[str]:
     if guest.has_moved:
         yield f"Only its configuration has moved to {guest.node}."
-    if fate is Fate.KEPT_DISK:
+    if fate is RecoveryOption.KEPT_DISK:
         yield "It is intact if its data disk works and is in the machine."
     yield from (
         f"{one}." for one in guest.volumes if one.note or not (one.is_found or one.place is Place.DATA_DISK)
@@ -404,7 +409,7 @@ def in_older_backups(older: Mapping[str, str]) -> Iterator[str]:
         )
 
 
-def _doubts(guest: GuestRemains, fate: Fate) -> Iterator[str]:
+def _doubts(guest: GuestCondition, fate: RecoveryOption) -> Iterator[str]:
     yield from in_older_backups(guest.older)
     if guest.passed_over:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
@@ -412,16 +417,16 @@ def _doubts(guest: GuestRemains, fate: Fate) -> Iterator[str]:
     if guest.unsearched:
         yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
         yield from _way_to_copies(guest)
-    if fate is Fate.LOST:
+    if fate is RecoveryOption.LOST:
         yield "provd found no replica and no backup that has this data."
 
 
-def _jobs(guest: GuestRemains) -> list[str]:
+def _jobs(guest: GuestCondition) -> list[str]:
     jobs = dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME)
     return [f"It is {' and '.join(jobs)}."] if jobs else []
 
 
-def _way_to_copies(guest: GuestRemains) -> Iterator[str]:
+def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
     others = dict.fromkeys(str(one) for one in guest.backups_wait_for if one.vmid != guest.vmid)
     if others:
         yield f"A copy there may be intact, and can be read when {' and '.join(others)} is back."
@@ -437,7 +442,7 @@ def _way_to_copies(guest: GuestRemains) -> Iterator[str]:
         yield "`provd manual servers` shows how to reach the backups. Never remove and add the storage."
 
 
-def _survivors(guest: GuestRemains) -> str:
+def _survivors(guest: GuestCondition) -> str:
     left = [one for one in guest.volumes if one.is_found or one.place is Place.DATA_DISK]
     if found := ", and ".join(f"{one.key} ({one.name}) {_WHERE[one.place]}" for one in left):
         return f"The backups have survived if they are here: {found}."

@@ -10,7 +10,7 @@ from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import coverage, mounts, network, software
 from provd.host_os.restore.apt.packages import Course, installed
-from provd.host_os.restore.coverage import Fate
+from provd.host_os.restore.coverage import Coverage
 from provd.host_os.restore.data_disks import data_pools
 from provd.host_os.restore.kernel.drivers import drivers
 from provd.host_os.restore.plan import BESIDE, Plan
@@ -67,7 +67,7 @@ def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
     there |= set(new.lines("provd/packaged")) & set(plan.old.lines("provd/packaged"))
     for path, thing in coverage.files(plan, new.release).items():
         # The plan leaves out a file that it does not have, or that a package of the new system owns.
-        if thing.fate is Fate.BACK and path in plan.topics and path not in there and path not in missing:
+        if thing.fate is Coverage.BACK and path in plan.topics and path not in there and path not in missing:
             yield path
     for path, entry in missing.items():
         topic = paths.topic_of(path)

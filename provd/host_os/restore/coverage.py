@@ -18,7 +18,7 @@ from provd.host_os.restore.apt.packages import PINNED_KERNEL
 from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, Plan
 
 
-class Fate(StrEnum):
+class Coverage(StrEnum):
     BACK = "comes_back"
     ARCHIVE = "archived"
     SAVED = "saved"
@@ -27,10 +27,10 @@ class Fate(StrEnum):
 
 
 @frozen
-class Thing:
+class DiskItem:
     title: str
     """What it is, and why it does not come back."""
-    fate: Fate
+    fate: Coverage
     size: int = 0
     is_usual: bool = False
     """Every system has such things, and the new one gets its own."""
@@ -60,16 +60,18 @@ MOUNTED = "data that containers mount"
 COVERED = "files on the system disk that a mount hides"
 GUEST_DISKS = "disks of its guests, if they can migrate"
 
-_OWN = Thing("logs, temporary files and state of the old installation", Fate.ARCHIVE, is_usual=True)
-_CACHE = Thing("caches, keys of the cluster, and files that the new system creates", Fate.LOST, is_usual=True)
-_REPLICA = Thing("replicas, which replication sends again", Fate.LOST, is_usual=True)
-_UNUSED = Thing("disks that none of its guests uses", Fate.LOST)
+_OWN = DiskItem("logs, temporary files and state of the old installation", Coverage.ARCHIVE, is_usual=True)
+_CACHE = DiskItem(
+    "caches, keys of the cluster, and files that the new system creates", Coverage.LOST, is_usual=True
+)
+_REPLICA = DiskItem("replicas, which replication sends again", Coverage.LOST, is_usual=True)
+_UNUSED = DiskItem("disks that none of its guests uses", Coverage.LOST)
 
 # The first match counts. The keys of the cluster open all nodes, so provd keeps no copy.
-_PLACES: Sequence[tuple[str, Thing]] = (
+_PLACES: Sequence[tuple[str, DiskItem]] = (
     (r"(etc/corosync|var/lib/(pve-cluster|corosync|ceph))/.*", _CACHE),
-    (r".*/template/iso/.*", Thing("ISO images", Fate.LOST)),
-    (r".*/template/cache/.*", Thing("container templates", Fate.LOST)),
+    (r".*/template/iso/.*", DiskItem("ISO images", Coverage.LOST)),
+    (r".*/template/cache/.*", DiskItem("container templates", Coverage.LOST)),
     (
         r"""(var/(cache|lib/(apt/lists|dpkg/info|dkms|lxcfs))|boot/(grub|efi|pve))/.*
         | boot/(initrd\.img|vmlinuz)-.* | (vmlinuz|initrd\.img)(\.old)?
@@ -97,7 +99,7 @@ _INSTALLER_DATASETS = re.compile(r"[^/]+(/(ROOT(/pve-1)?|data|var-lib-vz))?")
 _VOLUME = re.compile(r"(?:vm|base|subvol|basevol)-(\d+)-[^/.@]+")
 
 
-def files(plan: Plan, release: str) -> Mapping[str, Thing]:
+def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
     """By path. One that ends with a slash is a whole directory. `release` is that of the new system."""
     present = {path: Found(Kind.FILE, size) for path, size in plan.old.sizes("listed").items()}
     present |= dict.fromkeys(plan.old.files.keys() - present.keys(), Found(Kind.FILE))
@@ -121,13 +123,13 @@ def files(plan: Plan, release: str) -> Mapping[str, Thing]:
         if room and found[path].size <= room:
             room = max(room - found[path].size, 1)
         elif plan.is_saved and path in plan.old.files:
-            found[path] = evolve(found[path], fate=Fate.SAVED)
+            found[path] = evolve(found[path], fate=Coverage.SAVED)
         else:
-            found[path] = evolve(found[path], fate=Fate.LOST, lacks_room=plan.archive_room > 0)
+            found[path] = evolve(found[path], fate=Coverage.LOST, lacks_room=plan.archive_room > 0)
     return found
 
 
-def unarchived(found: Mapping[str, Thing]) -> frozenset[str]:
+def unarchived(found: Mapping[str, DiskItem]) -> frozenset[str]:
     """The paths of the owner's files for which the archive has no room."""
     return frozenset(path for path, one in found.items() if one.lacks_room and not one.is_usual)
 
@@ -137,14 +139,14 @@ def to_archive(plan: Plan) -> Selection:
     same, other = files(plan, plan.old.release), files(plan, "")
     chosen = _in_order_of_worth(same)
     promised = [path for path in chosen if not same[path].is_usual]
-    more = [path for path in _in_order_of_worth(other) if same[path].fate is Fate.BACK]
+    more = [path for path in _in_order_of_worth(other) if same[path].fate is Coverage.BACK]
     if sum(same[path].size for path in (*promised, *more)) <= plan.archive_room:
         promised += more
     usual = [path for path in chosen if same[path].is_usual]
     return Selection(promised=promised, usual=usual, unarchived=unarchived(same))
 
 
-def _in_order_of_worth(found: Mapping[str, Thing]) -> Sequence[str]:
+def _in_order_of_worth(found: Mapping[str, DiskItem]) -> Sequence[str]:
     def rank(path: str) -> tuple[bool, bool, bool, int, str]:
         one = found[path]
         return (
@@ -155,69 +157,69 @@ def _in_order_of_worth(found: Mapping[str, Thing]) -> Sequence[str]:
             path,
         )
 
-    return sorted((path for path, one in found.items() if one.fate is Fate.ARCHIVE), key=rank)
+    return sorted((path for path, one in found.items() if one.fate is Coverage.ARCHIVE), key=rank)
 
 
-def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) -> Thing:
+def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) -> DiskItem:
     setting = _setting(plan, release, path, found) if path in plan.topics else None
-    if setting is not None and setting.fate is Fate.BACK:
+    if setting is not None and setting.fate is Coverage.BACK:
         return setting
     if path == PINNED_KERNEL:
-        return Thing(SYSTEM_SETTINGS, Fate.BACK if plan.pinned_kernel(release) else Fate.ARCHIVE)
+        return DiskItem(SYSTEM_SETTINGS, Coverage.BACK if plan.pinned_kernel(release) else Coverage.ARCHIVE)
     if path in plan.empty_directories:
-        return Thing("empty directories", Fate.BACK, is_usual=True)
+        return DiskItem("empty directories", Coverage.BACK, is_usual=True)
     if any(is_below(path, directory) for directory in plan.guest_directories):
-        return Thing(MOUNTED, Fate.ARCHIVE, breaks=found.kind is not Kind.EMPTY_DIRECTORY)
+        return DiskItem(MOUNTED, Coverage.ARCHIVE, breaks=found.kind is not Kind.EMPTY_DIRECTORY)
     if setting is not None:
         return setting
     if found.kind is Kind.MODIFIED:
-        return Thing(MODIFIED, Fate.ARCHIVE)
+        return DiskItem(MODIFIED, Coverage.ARCHIVE)
     if found.kind is Kind.ORPHANED:
-        return Thing("files of packages that no source offers", Fate.ARCHIVE)
+        return DiskItem("files of packages that no source offers", Coverage.ARCHIVE)
     if found.kind is Kind.SPECIAL or is_built_link(path, found):
         return _CACHE
     if found.kind is not Kind.EMPTY_DIRECTORY and (stored := _stored(plan, path)):
         return stored
     if path.startswith(("tmp/", "var/tmp/")) and found.size >= LARGE:
-        return Thing(DATA, Fate.ARCHIVE)
+        return DiskItem(DATA, Coverage.ARCHIVE)
     place = _place(path)
     if place is not None and (place.is_usual or found.kind is not Kind.EMPTY_DIRECTORY):
         return place
     is_own = is_known or (found.kind is Kind.LINK and bool(found.package))
-    return _OWN if is_own or found.kind is Kind.EMPTY_DIRECTORY else Thing(DATA, Fate.ARCHIVE)
+    return _OWN if is_own or found.kind is Kind.EMPTY_DIRECTORY else DiskItem(DATA, Coverage.ARCHIVE)
 
 
-def _setting(plan: Plan, release: str, path: str, found: Found) -> Thing:
+def _setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
     topic, obstacle = plan.topics[path], plan.obstacle(path, release)
     if not obstacle:
         is_named = topic in (Topic.NODE, Topic.SNIPPETS, Topic.KEYS, Topic.ADDITIONS, Topic.SOURCES)
-        return Thing(topic if is_named else SYSTEM_SETTINGS, Fate.BACK)
+        return DiskItem(topic if is_named else SYSTEM_SETTINGS, Coverage.BACK)
     # Packages enable their units with such links.
     if found.kind is Kind.LINK and found.package and topic is Topic.ADDITIONS:
         return _OWN
     needed = mounts.used_by_guests(plan.old, r":(snippets/[^,\s]+)")
     needed |= {"etc/subuid"} if mounts.used_by_guests(plan.old, "^lxc.idmap") else set()
-    return Thing(
+    return DiskItem(
         topic if obstacle == NOT_CHOSEN else f"{topic}, {obstacle}",
-        Fate.ARCHIVE,
+        Coverage.ARCHIVE,
         is_usual=plan.is_replaced(path, release)
         or (found.kind is Kind.FILE and not found.size and path in plan.stock),
         breaks=path.endswith(tuple(needed)) or (topic is Topic.KEYS and obstacle == TOO_LARGE),
     )
 
 
-def _stored(plan: Plan, path: str) -> Thing | None:
+def _stored(plan: Plan, path: str) -> DiskItem | None:
     """What belongs to guests in the directory of a storage."""
     for directory in plan.storage_directories:
         if path.startswith(f"{directory}/dump/"):
             # The check `backups` blocks for those in /var/lib/vz.
-            return Thing("backups", Fate.LOST, breaks=directory != mounts.LOCAL)
+            return DiskItem("backups", Coverage.LOST, breaks=directory != mounts.LOCAL)
         if re.match(rf"{re.escape(directory)}/images/\d+/", path):
             return _volume(plan, directory, path) or _UNUSED
     return None
 
 
-def _volume(plan: Plan, place: str, name: str) -> Thing | None:
+def _volume(plan: Plan, place: str, name: str) -> DiskItem | None:
     """`place` is a directory, a dataset or a volume group. None: it is not named like the disk of a guest."""
     if (volume := _VOLUME.search(name)) is None:
         return None
@@ -230,31 +232,33 @@ def _volume(plan: Plan, place: str, name: str) -> Thing | None:
         if places.get(used.partition(":")[0]) == place and any(
             re.match(rf"{one}(_|$)", volume[0]) for one in names
         ):
-            return Thing(GUEST_DISKS, Fate.BACK)
+            return DiskItem(GUEST_DISKS, Coverage.BACK)
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
 
-def _covered(plan: Plan) -> Iterator[tuple[str, Thing]]:
+def _covered(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
     for path, size in covered.sizes(plan.old).items():
         place = _place(covered.on_disk(path))
         is_cache = not size or place == _CACHE or (place == _OWN and size < LARGE)
-        yield path, evolve(_CACHE if is_cache else Thing(COVERED, Fate.ARCHIVE), size=size)
+        yield path, evolve(_CACHE if is_cache else DiskItem(COVERED, Coverage.ARCHIVE), size=size)
 
 
-def _place(path: str) -> Thing | None:
+def _place(path: str) -> DiskItem | None:
     return next((thing for pattern, thing in _COMPILED if pattern.fullmatch(path)), None)
 
 
-def volumes(plan: Plan) -> Iterator[tuple[str, Thing]]:
+def volumes(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
     """The datasets and logical volumes, mounted or not."""
     old, devices = plan.old, mounts.Devices.of(plan.old)
-    own = Thing("datasets and volumes that the installer creates", Fate.BACK, is_usual=True)
+    own = DiskItem("datasets and volumes that the installer creates", Coverage.BACK, is_usual=True)
     rows = (line.split("\t") for line in old.read("provd/datasets").splitlines())
     for name, kind, used, in_snapshots, is_mounted in (row for row in rows if len(row) == 5):
         if not devices.is_erased(name):
             continue
         title = "ZFS volumes" if kind == "volume" else "ZFS datasets that are not mounted"
-        other = Thing("ZFS datasets, apart from their files" if is_mounted == "yes" else title, Fate.LOST)
+        other = DiskItem(
+            "ZFS datasets, apart from their files" if is_mounted == "yes" else title, Coverage.LOST
+        )
         thing = (
             own
             if _INSTALLER_DATASETS.fullmatch(name)
@@ -262,11 +266,11 @@ def volumes(plan: Plan) -> Iterator[tuple[str, Thing]]:
         )
         yield name, evolve(thing, size=0 if is_mounted == "yes" and thing in (own, other) else _number(used))
         if _number(in_snapshots) and thing in (own, other):
-            yield f"{name}@*", Thing("ZFS snapshots", Fate.LOST, _number(in_snapshots))
+            yield f"{name}@*", DiskItem("ZFS snapshots", Coverage.LOST, _number(in_snapshots))
     for group, name, size in old.rows("provd/volumes", 3):
         if devices.is_erased(f"/dev/{group}/{name}"):
             is_own = group == "pve" and name in ("root", "swap", "data")
-            thing = _volume(plan, group, name) or Thing("logical volumes", Fate.LOST)
+            thing = _volume(plan, group, name) or DiskItem("logical volumes", Coverage.LOST)
             yield f"{group}/{name}", own if is_own else evolve(thing, size=_number(size))
 
 

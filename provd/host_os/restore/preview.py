@@ -18,7 +18,7 @@ from provd.host_os.config_backup.tar import is_below, parents
 from provd.host_os.config_backup.unpackaged_files import Kind
 from provd.host_os.restore import accounts, coverage, interfaces, mounts, network, software
 from provd.host_os.restore.apt.packages import PINNED_KERNEL, Course
-from provd.host_os.restore.coverage import Fate, Thing
+from provd.host_os.restore.coverage import Coverage, DiskItem
 from provd.host_os.restore.kernel.drivers import cards_of
 from provd.host_os.restore.plan import BESIDE, CONFIGURED, NO_NAME_SERVER, Plan
 
@@ -67,12 +67,12 @@ class Forecast:
     """The paths that are lost because the archive has no room for them."""
     saved: list[Item] = Factory(list)
 
-    def of(self, fate: Fate) -> list[Item]:
+    def of(self, fate: Coverage) -> list[Item]:
         return {
-            Fate.BACK: self.comes_back,
-            Fate.ARCHIVE: self.archived,
-            Fate.SAVED: self.saved,
-            Fate.LOST: self.lost,
+            Coverage.BACK: self.comes_back,
+            Coverage.ARCHIVE: self.archived,
+            Coverage.SAVED: self.saved,
+            Coverage.LOST: self.lost,
         }[fate]
 
 
@@ -97,7 +97,7 @@ def forecast(plan: Plan, release: str) -> Forecast:
         found.lost.append(
             Item("all data outside /etc, /root, /home and /usr/local, which these saved settings do not list")
         )
-    for fate in Fate:
+    for fate in Coverage:
         found.of(fate).sort(key=lambda item: item.is_usual)
     return found
 
@@ -168,12 +168,12 @@ def _mounts(plan: Plan, found: Forecast) -> None:
             _add(found.lost, f"{title}, because {problem}" if problem else title, targets, breaks=breaks)
 
 
-def _things(found: Forecast, things: Iterable[tuple[str, Thing]]) -> None:
-    groups: defaultdict[Thing, dict[str, int]] = defaultdict(dict)
+def _things(found: Forecast, things: Iterable[tuple[str, DiskItem]]) -> None:
+    groups: defaultdict[DiskItem, dict[str, int]] = defaultdict(dict)
     for name, thing in things:
         groups[evolve(thing, size=0)][name] = thing.size
     for thing, sizes in groups.items():
-        has_sizes = thing.fate is not Fate.BACK
+        has_sizes = thing.fate is not Coverage.BACK
         names = [
             one_line(name, LONGEST_NAME)
             + (
@@ -185,19 +185,19 @@ def _things(found: Forecast, things: Iterable[tuple[str, Thing]]) -> None:
         ]
         size = sum(sizes.values()) if has_sizes else None
         title = f"{thing.title}, {NO_ROOM}" if thing.lacks_room else thing.title
-        if thing.fate is Fate.SAVED:
+        if thing.fate is Coverage.SAVED:
             title += f", {ONLY_SAVED}"
         found.of(thing.fate).append(Item(title, tuple(names), size, thing.breaks, thing.is_usual))
 
 
-def _by_directory(files: Mapping[str, Thing]) -> Mapping[str, Thing]:
+def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
     """A directory stands for many files, if it has no others."""
     kinds, counts = defaultdict(set), Counter[str]()
     for path, thing in files.items():
         for directory in parents(path):
             kinds[directory].add(evolve(thing, size=0))
             counts[directory] += 1
-    found: dict[str, Thing] = {}
+    found: dict[str, DiskItem] = {}
     for path, thing in files.items():
         few = 1 if thing.title in (coverage.DATA, coverage.MOUNTED) else FEW
         tops = (one for one in reversed(parents(path)) if not _TOO_WIDE.fullmatch(one))
@@ -232,7 +232,7 @@ def _files(plan: Plan, release: str, found: Forecast) -> None:
     linked = [
         path
         for path, one in plan.stock.items()
-        if one.links > 1 and path in files and files[path].fate is Fate.BACK
+        if one.links > 1 and path in files and files[path].fate is Coverage.BACK
     ]
     for title, changed in (
         ("deleted files that their packages install again", [*deleted, *of_kind(Kind.DELETED)]),

@@ -37,7 +37,7 @@ from provd.domain.provisioning.selftest import (
     disks_for,
 )
 from provd.domain.text.wording import listed, size
-from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, fate_of
+from provd.provisioning.selftest.machines import ASK_SECONDS, SelftestMachines, describe_machine
 from provd.provisioning.selftest.node import Firmware, Offer, offer_command, parse_offer
 from provd.provisioning.selftest.placement import Candidate, Needs, best_placement
 from provd.proxmox.admin import NO_KEY
@@ -299,7 +299,7 @@ def _other_tests(db: Db) -> list[Check]:
         if one.kind is Kind.SELFTEST:
             message = f"Another test installation runs: operation {one.id}."
             return [impossible("other test", message, advice="Wait for it, or cancel it.")]
-    left = [fate_of(one) for one in selftests.left_over(db)]
+    left = [describe_machine(one) for one in selftests.left_over(db)]
     return [warning("other test", " ".join(left))] if left else []
 
 

@@ -89,7 +89,7 @@ class SelftestMachines:
         if self.fleet.store.read(lambda db: operations.get(db, operation_id)).active:
             raise Conflict(f"the test still runs. To end it: provd operation cancel {operation_id}")
         if not (record := await self.destroy(operation_id)).is_gone:
-            raise ClusterFailed(fate_of(record))
+            raise ClusterFailed(describe_machine(record))
         return record
 
     async def serve(self) -> None:
@@ -127,7 +127,7 @@ class SelftestMachines:
         return test
 
 
-def fate_of(record: SelftestRecord) -> str:
+def describe_machine(record: SelftestRecord) -> str:
     """What has become of the machine, in one or two sentences."""
     if record.is_gone:
         if record.note:
@@ -150,7 +150,7 @@ def _save_fate(before: SelftestRecord, is_gone: bool, note: str, change: Change)
         change.note(
             NewActivity(
                 event=Event.SELFTEST_MACHINE_LEFT if note else Event.SELFTEST_MACHINE_DESTROYED,
-                message=fate_of(after),
+                message=describe_machine(after),
                 level=Level.WARNING if note else Level.INFO,
                 operation_id=before.operation_id,
             )

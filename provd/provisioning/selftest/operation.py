@@ -18,7 +18,7 @@ from provd.operations.definition import Definition, Phase
 from provd.provisioning.rebuild.operation import REBUILD, in_state
 from provd.provisioning.rebuild.steps import set_up
 from provd.provisioning.selftest import steps as selftest
-from provd.provisioning.selftest.machines import fate_of
+from provd.provisioning.selftest.machines import describe_machine
 from provd.store import hosts, images, operations, steps
 from provd.store.baremetal import disk_selections, identities, selftests
 from provd.store.host_changes import Change
@@ -68,7 +68,7 @@ def _explain(context: Context, reason: Reason) -> Reason:
     rows = context.fleet.store.read(lambda db: steps.of(db, operation.id))
     failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
     if failed is None or context.ending is not Outcome.FAILED:
-        return evolve(reason, evidence=[*reason.evidence, fate_of(record)])
+        return evolve(reason, evidence=[*reason.evidence, describe_machine(record)])
     advice = list(reason.advice)
     if failed.name in CAUSES and not record.has_ended:
         heard = context.services.network_start.trail.boot_of(record.test.vm.mac)
@@ -76,7 +76,7 @@ def _explain(context: Context, reason: Reason) -> Reason:
         advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
     return Reason(
         reason.cause,
-        evidence=[f"It failed in the step “{failed.title}”.", *reason.evidence, fate_of(record)],
+        evidence=[f"It failed in the step “{failed.title}”.", *reason.evidence, describe_machine(record)],
         advice=[*advice, f"For a fault report: `provd report {operation.id}`."],
     )
 

@@ -17,7 +17,7 @@ from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.provisioning.selftest import machine, verify
-from provd.provisioning.selftest.machines import DESTROY_SECONDS, DESTROYED, fate_of
+from provd.provisioning.selftest.machines import DESTROY_SECONDS, DESTROYED, describe_machine
 from provd.proxmox.read.machine import describe_command, parse_machine
 from provd.store import activity, hosts, images
 from provd.store.baremetal import disk_selections, selftests
@@ -125,7 +125,7 @@ async def _verify(context: Context) -> str:
 async def _destroy(context: Context) -> None:
     """The test has passed, also if its machine has to wait, for example for the end of a backup."""
     if (record := await context.services.selftest_machines.destroy(context.operation.id)).note:
-        raise Incomplete(fate_of(record))
+        raise Incomplete(describe_machine(record))
 
 
 def watched(step: Step) -> Step:

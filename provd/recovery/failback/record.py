@@ -8,7 +8,7 @@ from attrs import evolve
 from provd.baremetal.protection import Protection
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
-from provd.domain.guests.recovery_options import GONE, GuestRemains, Place
+from provd.domain.guests.recovery_options import GONE, GuestCondition, Place
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
 from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest, Spare
@@ -29,7 +29,7 @@ def remember_home(
     change: Change,
     host_id: HostId,
     stored: StoredGuest,
-    found: GuestRemains,
+    found: GuestCondition,
     *,
     dropped: Collection[str],
     data_at: datetime | None,

@@ -8,7 +8,7 @@ from typing import Self
 
 from attrs import evolve, fields, frozen
 
-from provd.cluster.dead_node.guests import FateReader, Located
+from provd.cluster.dead_node.guests import Located, RecoveryReader
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, backups_in
 from provd.cluster.storage.survival import Loss, Survival, survives
@@ -42,7 +42,7 @@ class Left:
 
 
 @frozen(kw_only=True, eq=False)
-class Aftermath(FateReader):
+class Aftermath(RecoveryReader):
     """One moment after a death. Once the node counts as replaced, it answers for its successor."""
 
     death: Death
@@ -62,7 +62,7 @@ class Aftermath(FateReader):
             down=() if way is Way.BY_HAND else death.stricken.keys() - back,
             is_rescue=way is Way.RESCUE,
         )
-        inherited = {field.name: getattr(assumed, field.name) for field in fields(FateReader)}
+        inherited = {field.name: getattr(assumed, field.name) for field in fields(RecoveryReader)}
         return cls(**inherited, death=death, failure=failure, way=way, known=known)
 
     @cached_property

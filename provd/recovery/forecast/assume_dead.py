@@ -5,7 +5,7 @@ from functools import cached_property
 
 from attrs import evolve, frozen
 
-from provd.cluster.dead_node.guests import FateReader
+from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import Outage
 from provd.domain.cluster.cluster import Survey
 from provd.domain.guests.infrastructure_guests import NETWORK, Role, Server, Service
@@ -34,7 +34,7 @@ class AssumedOutage(Outage):
 class Death:
     survey: Survey
     """The cluster as it is."""
-    today: FateReader
+    today: RecoveryReader
     """It assumes nothing. Its node is the one that would die."""
     guests: Sequence[StoredGuest]
     """Those of all nodes."""

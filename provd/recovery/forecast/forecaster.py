@@ -9,7 +9,7 @@ from attrs import Factory, define, evolve, frozen
 
 from provd.admin.self_backup.write import Copies
 from provd.cluster.dead_node.backup_search import BACKUPS_READ, UNFIT_READ
-from provd.cluster.dead_node.guests import FateReader
+from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import known_servers
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.domain.cluster.cluster import Survey
@@ -69,7 +69,7 @@ class Forecaster:
             raise ClusterFailed("the cluster does not list its guests and HA services")
         run, vmids = Patience(partial(run_on, old_system.admin)).run, [one.vmid for one in survey.guests]
         with one_dry_run():
-            guests, reader = await FateReader.open(run, ClusterView.of(survey), "", vmids)
+            guests, reader = await RecoveryReader.open(run, ClusterView.of(survey), "", vmids)
             self._forget(reader.storages, guests)
             reader = evolve(reader, opened=self._opened)
             cards = {one.vmid: one.config.addresses for one in guests}
@@ -96,7 +96,7 @@ class Forecaster:
         self._storages.update(storages)
 
     async def _try(
-        self, host: Host, survey: Survey, reader: FateReader, guests: Sequence[StoredGuest], own: OwnFacts
+        self, host: Host, survey: Survey, reader: RecoveryReader, guests: Sequence[StoredGuest], own: OwnFacts
     ) -> NodeForecast:
         member = survey.cluster.node(host.hostname) if survey.cluster else None
         if member is None or not member.online:

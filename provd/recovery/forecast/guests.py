@@ -12,11 +12,11 @@ from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.domain.guests.recovery_options import (
     Backup,
-    GuestRemains,
+    GuestCondition,
     MissingRoom,
     Place,
     Replica,
-    VolumeFate,
+    VolumeCondition,
     better_replica,
 )
 from provd.domain.recovery.forecast.result import (
@@ -61,11 +61,11 @@ class Ways:
         self, rows: Sequence[PlannedGuest], facts: RescueFacts, *, is_last: bool = False
     ) -> list[StoredGuest]:
         """`rows` have servers before their clients. If one needs a second start, returns all that stay."""
-        stranded, refused, left = {one.vmid: one for one in facts.guests}, [], []
+        affected, refused, left = {one.vmid: one for one in facts.guests}, [], []
         uncompressed = UncompressedRoom(self.death.today.probe, facts)
         for row in rows:
             moment = self.moment(Way.RESCUE)
-            stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
+            stored, guest = affected[row.vmid].stored, affected[row.vmid].guest
             row = after_ha(row, guest)
             if row.target and row.after:
                 guest = (await moment.fate(stored, row.backup)).guest
@@ -152,7 +152,7 @@ class Ways:
         return True
 
 
-def after_ha(row: PlannedGuest, guest: GuestRemains) -> PlannedGuest:
+def after_ha(row: PlannedGuest, guest: GuestCondition) -> PlannedGuest:
     """HA starts the replica before anybody can restore a newer backup."""
     if row.target and guest.is_in_hands_of_ha and guest.replica and not guest.replica_lacks:
         return evolve(row, source=Source.REPLICA, target=guest.replica.node, storages={})
@@ -176,7 +176,7 @@ def _behind(guest: GuestForecast) -> int:
     return sum(one.is_saved and one.key in keys for one in guest.volumes)
 
 
-def _waits_in_vain(row: PlannedGuest, guest: GuestRemains) -> bool:
+def _waits_in_vain(row: PlannedGuest, guest: GuestCondition) -> bool:
     """The plan hopes for a backup on a server that is down. Without a useful one, the guest stays."""
     needed = {one.key for one in guest.volumes if not (one.is_found or one.is_path)}
     needed -= {one.key for one in row.losses}
@@ -184,13 +184,13 @@ def _waits_in_vain(row: PlannedGuest, guest: GuestRemains) -> bool:
     return bool(row.after and needed) and is_useless
 
 
-def _copy_of(row: PlannedGuest, guest: GuestRemains) -> Copy:
+def _copy_of(row: PlannedGuest, guest: GuestCondition) -> Copy:
     if row.source is Source.REPLICA:
         return guest.replica
     return None if row.source is Source.SHARED and not row.after else guest.backup or guest.replica
 
 
-def _as_planned(found: GuestForecast, row: PlannedGuest, guest: GuestRemains) -> GuestForecast:
+def _as_planned(found: GuestForecast, row: PlannedGuest, guest: GuestCondition) -> GuestForecast:
     """A backup that the plan could not open may lack more than it expects."""
     there = {one.key for one in guest.volumes if one.is_found} | {one.key for one in row.losses}
     copied = {one.key for one in found.volumes if one.data_at}
@@ -216,7 +216,7 @@ async def _at_home(moment: Aftermath, stored: StoredGuest) -> GuestForecast:
 
 
 async def _judge(
-    moment: Aftermath, stored: StoredGuest, guest: GuestRemains, copy: Copy, way: Way
+    moment: Aftermath, stored: StoredGuest, guest: GuestCondition, copy: Copy, way: Way
 ) -> GuestForecast:
     volumes = [await _volume(moment, stored, one, copy) for one in guest.volumes if not has_no_data(one.name)]
     volumes = _with_older(volumes, guest)
@@ -262,7 +262,9 @@ async def _judge(
     return evolve(found, message=" ".join(dict.fromkeys(notes)))
 
 
-async def _volume(moment: Aftermath, stored: StoredGuest, volume: VolumeFate, copy: Copy) -> VolumeForecast:
+async def _volume(
+    moment: Aftermath, stored: StoredGuest, volume: VolumeCondition, copy: Copy
+) -> VolumeForecast:
     left = await moment.left_of(volume.name, stored.node)
     is_cut_off = moment.has_died(volume.name, stored.node)
     if volume.place is Place.ABSENT:
@@ -302,7 +304,7 @@ async def _with_unread_nodes(moment: Aftermath, found: GuestForecast) -> GuestFo
     return evolve(found, volumes=tuple(volumes))
 
 
-def _with_older(volumes: Sequence[VolumeForecast], guest: GuestRemains) -> list[VolumeForecast]:
+def _with_older(volumes: Sequence[VolumeForecast], guest: GuestCondition) -> list[VolumeForecast]:
     return [
         one if one.is_saved else evolve(one, older_backup=guest.older.get(one.key, one.older_backup))
         for one in volumes
@@ -345,7 +347,7 @@ def _assumptions(moment: Aftermath, places: Sequence[str], node: str) -> Iterato
 
 
 def _notes(
-    moment: Aftermath, found: GuestForecast, guest: GuestRemains, places: Sequence[str]
+    moment: Aftermath, found: GuestForecast, guest: GuestCondition, places: Sequence[str]
 ) -> Iterator[str]:
     if guest.is_unfinished:
         yield "A restore runs, or was interrupted."

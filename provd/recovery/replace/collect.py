@@ -8,10 +8,10 @@ from attrs import evolve, frozen
 
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.cluster.dead_node.disks import DeadNode
-from provd.cluster.dead_node.guests import read_fates
+from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.dead_node.last_forecast import with_last_forecast
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
-from provd.cluster.last_node.facts import read_last_node, saved_fates
+from provd.cluster.last_node.facts import read_last_node, saved_recoveries
 from provd.config.provisioning import Config
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Match, compare, parse_label
@@ -74,7 +74,7 @@ class ReplacementReader:
         run, view = partial(run_on, self.old_system.admin), ClusterView.of(found.survey)
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
-            fates = await read_fates(
+            fates = await read_recoveries(
                 run, view, found.node, former, dead=_old_node(found), backed_up_guests=found.backed_up_guests
             )
             return evolve(found, guests=fates)
@@ -176,7 +176,7 @@ class ReplacementReader:
             facts,
             last_node=last,
             newcomer=evolve(newcomer, survey=None, new_cluster=last.files.name, lookup=lookup),
-            guests=saved_fates(
+            guests=saved_recoveries(
                 last.files,
                 facts.node,
                 DeadNode(facts.old, facts.new_disks),

@@ -20,7 +20,7 @@ from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, Mac
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.failback import RescuedGuest
@@ -104,7 +104,7 @@ class ReplacementFacts:
     old_cards: Sequence[Link]
     cards: Mapping[str, Mac]
     """Those of the request, else the proposal."""
-    guests: Sequence[GuestFate] | str
+    guests: Sequence[GuestRecovery] | str
     """Or why they are unknown."""
     servers: Servers = Factory(Servers)
     """As provd has recorded them."""

@@ -7,7 +7,7 @@ from datetime import datetime
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.guests.infrastructure_guests import NETWORK
-from provd.domain.guests.recovery_options import Fate, GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery, RecoveryOption
 from provd.domain.recovery.move import prepare_again
 from provd.domain.text.wording import age, capitalized, counted, guest_label, listed
 from provd.domain.updates.versions import may_lack_machine
@@ -19,7 +19,7 @@ from provd.recovery.replace.guest_outlook import GuestOutlook, has_its_disks
 MOST_NAMED = 20
 KEEP_DISK = "If the old system disk still works, keep it."
 
-_INTACT = (Fate.RECOVERED, Fate.MOVED, Fate.SHARED, Fate.KEPT_DISK)
+_INTACT = (RecoveryOption.RECOVERED, RecoveryOption.MOVED, RecoveryOption.SHARED, RecoveryOption.KEPT_DISK)
 
 
 def guests(facts: ReplacementFacts) -> Check | None:
@@ -31,10 +31,12 @@ def guests(facts: ReplacementFacts) -> Check | None:
     behind = _left_on_system_disk(facts)
     if not facts.guests and not behind:
         return ok("guests", f"{facts.name} has no guests.")
-    plan, groups = facts.outlook, defaultdict[str, list[GuestFate]](list)
+    plan, groups = facts.outlook, defaultdict[str, list[GuestRecovery]](list)
     intact = [one for one in facts.guests if one.fate in _INTACT]
     if len(intact) == len(facts.guests):
-        condition = " if the data disks work" if any(one.fate is Fate.KEPT_DISK for one in intact) else ""
+        condition = (
+            " if the data disks work" if any(one.fate is RecoveryOption.KEPT_DISK for one in intact) else ""
+        )
         if behind:
             return warning("guests", f"No guest is lost{condition}. {behind}", advice=KEEP_DISK)
         return ok(
@@ -65,7 +67,7 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
     plan, storages = facts.outlook, facts.survey.storages if isinstance(facts.survey, Survey) else None
     shared = {one.id for one in storages or () if one.shared}
 
-    def lacks_it(found: GuestFate) -> bool:
+    def lacks_it(found: GuestRecovery) -> bool:
         if not (final := plan.final_backup(found)):
             return not found.guest.has_moved
         return found.guest.backup is None and final.partition(":")[0] in shared
@@ -107,14 +109,14 @@ def _left_on_system_disk(facts: ReplacementFacts) -> str:
     )
 
 
-def _outlook(plan: GuestOutlook, found: GuestFate) -> str:
-    if found.fate in (Fate.RECOVERED, Fate.MOVED):
+def _outlook(plan: GuestOutlook, found: GuestRecovery) -> str:
+    if found.fate in (RecoveryOption.RECOVERED, RecoveryOption.MOVED):
         return "Already on another node"
     if found.fate in _INTACT:
         return "Without a restore"
     if plan.final_backup(found):
         return "Restored from a final backup"
-    if found.fate is Fate.UNKNOWN and plan.keeps_its_disks(found):
+    if found.fate is RecoveryOption.UNKNOWN and plan.keeps_its_disks(found):
         return "Without a restore, once provd has found their disks"
     is_chosen = found.guest.vmid in plan.chosen
     if found.backup is not None:
@@ -126,21 +128,21 @@ def _outlook(plan: GuestOutlook, found: GuestFate) -> str:
         return "Restored if provd finds a backup later"
     if plan.can_restore(found):
         return "Waiting for a server that is not chosen" if is_chosen else "Not chosen, and not known yet"
-    return "Lost" if found.fate is Fate.LOST else "provd cannot bring back"
+    return "Lost" if found.fate is RecoveryOption.LOST else "provd cannot bring back"
 
 
-def _age(some: Sequence[GuestFate], at: datetime) -> str:
+def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
     times = [copy.at for one in some if one.fate not in _INTACT and (copy := one.backup or one.replica)]
     if not times:
         return ""
     return f" that is {'up to ' if len(times) > 1 else ''}{age(min(times), at)} old"
 
 
-def _label(found: GuestFate) -> str:
+def _label(found: GuestRecovery) -> str:
     return guest_label(found.guest.vmid, found.guest.name)
 
 
-def _with_jobs(found: GuestFate) -> str:
+def _with_jobs(found: GuestRecovery) -> str:
     return f"guest {_label(found)} ({' and '.join(dict.fromkeys(one.job for one in found.guest.serves))})"
 
 
@@ -167,7 +169,7 @@ def servers(facts: ReplacementFacts) -> Check | None:
     return warning("servers", " ".join(sentences), advice=" ".join([*advice, *_beforehand(facts)]))
 
 
-def _stays_off(facts: ReplacementFacts, found: GuestFate) -> tuple[str, str]:
+def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]:
     """Why, and what the owner can do."""
     vmid, plan = found.guest.vmid, facts.outlook
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):

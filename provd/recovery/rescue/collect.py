@@ -9,7 +9,7 @@ from attrs import Factory, define, evolve, frozen
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.disks import node_name
-from provd.cluster.dead_node.guests import FateReader
+from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
 from provd.cluster.guests import move_config
 from provd.cluster.guests.restore_volumes.capacity import usable
@@ -29,7 +29,7 @@ from provd.proxmox.read.probe import ClusterView, NoAnswer, each, run_on
 from provd.proxmox.read.resources import Inactive, Offers, read_offers, read_room
 from provd.recovery.replace.collect import dead_node
 from provd.recovery.replace.corosync_key import read_conf
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.store import operations
 from provd.store.database import Db, now
 from provd.store.guests import guest_orders
@@ -97,7 +97,7 @@ class RescueReader:
         node = member.name if member is not None else node_name(host, dead.settings)
         residents = read(node_readings.everyone).get(host.hostname, Reading()).guests
         others = {*known, *(one.vmid for one in residents)}
-        stored, reader = await FateReader.open(partial(run_on, admin), view, node, others, dead=dead)
+        stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
         reader = evolve(reader, is_rescue=True, opened=memory.opened, vmids=tuple(one.vmid for one in stored))
@@ -108,7 +108,7 @@ class RescueReader:
         host: Host,
         request: RescueRequest,
         stored: Sequence[StoredGuest],
-        reader: FateReader,
+        reader: RecoveryReader,
         stopped: Collection[int],
         among: Sequence[StoredGuest] = (),
     ) -> RescueFacts:
@@ -146,7 +146,7 @@ class RescueReader:
             unread=unread,
         )
 
-    async def _offers(self, reader: FateReader, guests: Sequence[StoredGuest]) -> Offers | NoAnswer:
+    async def _offers(self, reader: RecoveryReader, guests: Sequence[StoredGuest]) -> Offers | NoAnswer:
         nodes = reader.view.online
         snippets = frozenset(
             it for one in guests for it in one.config.snippets if not reader.has_died(it, reader.node)
@@ -194,7 +194,9 @@ def _unread(answers: Sequence[tuple[tuple[str, str], object]]) -> dict[str, str]
     return {f"{name} on {node}": it.reason for (node, name), it in answers if isinstance(it, NoAnswer)}
 
 
-async def _before_unfinished_moves(reader: FateReader, stored: Sequence[StoredGuest]) -> list[StoredGuest]:
+async def _before_unfinished_moves(
+    reader: RecoveryReader, stored: Sequence[StoredGuest]
+) -> list[StoredGuest]:
     """The operation waits for an earlier attempt, or takes it back. Raises `ClusterFailed`."""
     found = await reader.probe.ask(reader.view.online, move_config.read_unfinished, reader.node)
     if isinstance(found, NoAnswer):
@@ -204,9 +206,9 @@ async def _before_unfinished_moves(reader: FateReader, stored: Sequence[StoredGu
 
 
 async def _stranded(
-    reader: FateReader, guests: Sequence[StoredGuest], request: RescueRequest, stopped: Collection[int]
-) -> list[Stranded]:
-    async def look(guest: StoredGuest) -> Stranded:
+    reader: RecoveryReader, guests: Sequence[StoredGuest], request: RescueRequest, stopped: Collection[int]
+) -> list[AffectedGuest]:
+    async def look(guest: StoredGuest) -> AffectedGuest:
         found = await reader.fate(guest, request.choice(guest.vmid).backup)
         listed, _ = (
             ([], []) if found.guest.is_whole or found.guest.runs else await list_backups(reader, guest)
@@ -214,7 +216,7 @@ async def _stranded(
         # A node that shuts down stops its guests first, so `onboot` and HA know better.
         should_run = is_true(guest.config.settings.get("onboot")) or found.guest.ha_state == "started"
         was_off = (guest.vmid in stopped and not should_run) or found.guest.ha_state == "stopped"
-        return Stranded(stored=guest, found=found, backups=listed, was_off=was_off)
+        return AffectedGuest(stored=guest, found=found, backups=listed, was_off=was_off)
 
     async with trio.open_nursery() as nursery:
         for guest in guests:
@@ -224,7 +226,7 @@ async def _stranded(
 
 
 async def _present(
-    reader: FateReader, guests: Sequence[Stranded]
+    reader: RecoveryReader, guests: Sequence[AffectedGuest]
 ) -> tuple[frozenset[tuple[str, str]], dict[str, str]]:
     """Also returns where it could not look."""
 

@@ -12,14 +12,14 @@ from provd.domain.cluster.cluster import Cluster, Guest
 from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
-from provd.domain.guests.recovery_options import GuestRemains
+from provd.domain.guests.recovery_options import GuestCondition
 from provd.domain.recovery.forecast.words import ask_forecast
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.recovery.replace.checks import OLD_SYSTEM, is_dead
 from provd.recovery.rescue import explain
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.options import Option, best_option
 from provd.recovery.rescue.quorum import quorum_for_rescue
 from provd.recovery.rescue.sources import copies
@@ -115,7 +115,7 @@ def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
 
 @frozen(kw_only=True)
 class _Candidate:
-    stranded: Stranded
+    affected: AffectedGuest
     options: Mapping[str, Option]
     refused: Mapping[str, str]
     """Also has the nodes of `options` that the owner has not chosen."""
@@ -146,7 +146,7 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
         candidates = _candidates(facts, request, [one for one in facts.guests if one.vmid not in found])
         placed = _place(facts, candidates)
         stuck = [
-            it for it in placed if it.way is Way.STAYS and candidates[it.guest.vmid].stranded.guest.serves
+            it for it in placed if it.way is Way.STAYS and candidates[it.guest.vmid].affected.guest.serves
         ]
         if not stuck:
             break
@@ -160,14 +160,14 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
 
 
 def _candidates(
-    facts: RescueFacts, request: RescueRequest, guests: Sequence[Stranded]
+    facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest]
 ) -> dict[int, _Candidate]:
     """Those with a source. A guest only counts on servers from an earlier round, so there is no cycle."""
     found: dict[int, _Candidate] = {}
     wanted = [one for one in facts.guests if one.vmid not in request.leave_out]
     waiting = {one.vmid: one.guest.waits_for for one in wanted if not one.was_off or not one.guest.backup}
 
-    def add(group: Sequence[Stranded]) -> bool:
+    def add(group: Sequence[AffectedGuest]) -> bool:
         earlier = dict(found)
         for one in group:
             if one.vmid not in found and (new := _candidate(facts, request, one, earlier, waiting)):
@@ -183,7 +183,7 @@ def _candidates(
 def _candidate(
     facts: RescueFacts,
     request: RescueRequest,
-    one: Stranded,
+    one: AffectedGuest,
     earlier: Mapping[int, _Candidate],
     waiting: Mapping[int, Collection[int]],
 ) -> _Candidate | None:
@@ -210,7 +210,7 @@ def _candidate(
     refused = {node: it for node, it in each.items() if isinstance(it, str)}
     others = [node for node in each if choice.target.lower() not in ("", node.lower())]
     return _Candidate(
-        stranded=one,
+        affected=one,
         options={node: it for node, it in each.items() if isinstance(it, Option)},
         refused=refused | dict.fromkeys(others, f"{choice.target} was chosen"),
         starts=starts,
@@ -226,7 +226,7 @@ def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence
     return placement.plan(evolve(facts.offers.members, each=each), facts.survivors)
 
 
-def _passed_over_by_ha(guest: GuestRemains, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
+def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
     """Return why HA would not recover it on some nodes. It follows priorities, not free memory."""
     if not (guest.is_whole and guest.is_in_hands_of_ha) or guest.has_moved:
         return {}
@@ -236,11 +236,11 @@ def _passed_over_by_ha(guest: GuestRemains, nodes: Collection[str], rules: Affin
 
 
 def _migration(one: _Candidate, rules: Affinity) -> Migration:
-    guest, status = one.stranded.guest, "running" if one.starts else "stopped"
+    guest, status = one.affected.guest, "running" if one.starts else "stopped"
     options = {node: it for node, it in one.options.items() if node not in one.refused}
     roles = [list(Role).index(it.role) + len(Role) * (it.proof is Proof.NAME) for it in guest.serves]
     try:
-        memory, obstacle = one.stranded.stored.config.memory if one.starts else 0, ""
+        memory, obstacle = one.affected.stored.config.memory if one.starts else 0, ""
     except ValueError:
         memory, obstacle = 0, "its setting `memory` is no number"
     return Migration(
@@ -251,7 +251,7 @@ def _migration(one: _Candidate, rules: Affinity) -> Migration:
         obstacle=obstacle,
         overcommits=one.overcommits,
         turn=(
-            not one.stranded.has_its_room,
+            not one.affected.has_its_room,
             not one.starts,
             not (guest.is_whole and guest.is_in_hands_of_ha),  # HA takes its room without asking.
             not roles,
@@ -269,10 +269,10 @@ def _row(
     facts: RescueFacts, one: _Candidate, place: Placement, before: Mapping[int, PlannedGuest]
 ) -> PlannedGuest:
     if place.way is Way.STAYS:
-        row = explain.without_place(facts, one.stranded, place)
+        row = explain.without_place(facts, one.affected, place)
     else:
         option = one.options[place.target]
-        row = explain.placed(facts, one.stranded, option, place, [before[vmid] for vmid in option.copy.after])
+        row = explain.placed(facts, one.affected, option, place, [before[vmid] for vmid in option.copy.after])
     row = evolve(row, needs_overcommit=place.needs_overcommit or bool(place.shortages))
     starts = one.starts and bool(row.target)
     return evolve(row, targets=tuple(one.options), starts=starts, starts_for=one.starts_for if starts else ())

@@ -8,7 +8,7 @@ from provd.cluster.drain.placement import Placement
 from provd.cluster.guests.move_config import STALE_LOCKS
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume, stays_subvolume
 from provd.domain.guests.infrastructure_guests import HOLD_DATA, Proof
-from provd.domain.guests.recovery_options import RESTORE_BY_HAND, GuestRemains, Place, in_older_backups
+from provd.domain.guests.recovery_options import RESTORE_BY_HAND, GuestCondition, Place, in_older_backups
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.recovery.rescue import (
     BackupChoice,
@@ -20,7 +20,7 @@ from provd.domain.recovery.rescue import (
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.options import Option, is_detour, missing_room
 
 BACKUPS_OFFERED = 30
@@ -28,7 +28,7 @@ BACKUPS_OFFERED = 30
 _AGAIN = "Then start the rescue again."
 
 
-def settled(one: Stranded, request: RescueRequest) -> PlannedGuest | None:
+def settled(one: AffectedGuest, request: RescueRequest) -> PlannedGuest | None:
     """None: it needs a place."""
     guest = one.guest
     if guest.runs:
@@ -48,13 +48,13 @@ def settled(one: Stranded, request: RescueRequest) -> PlannedGuest | None:
     return None
 
 
-def unconfirmed(one: Stranded, possible: PlannedGuest) -> PlannedGuest:
+def unconfirmed(one: AffectedGuest, possible: PlannedGuest) -> PlannedGuest:
     if possible.verdict is Verdict.CANNOT_COME:
         return possible
     return _row(one, Verdict.CANNOT_COME, "It was not in the confirmed plan.", "Start the rescue again.")
 
 
-def without_place(facts: RescueFacts, one: Stranded, place: Placement) -> PlannedGuest:
+def without_place(facts: RescueFacts, one: AffectedGuest, place: Placement) -> PlannedGuest:
     choices = "another node or backup" if one.backups[1:] else "another node"
     is_writable = isinstance(facts.cluster, str) or facts.cluster.quorate
     advice = (
@@ -73,7 +73,7 @@ def without_place(facts: RescueFacts, one: Stranded, place: Placement) -> Planne
     return _row(one, Verdict.CANNOT_COME, message, advice)
 
 
-def without_source(facts: RescueFacts, one: Stranded, request: RescueRequest) -> PlannedGuest:
+def without_source(facts: RescueFacts, one: AffectedGuest, request: RescueRequest) -> PlannedGuest:
     guest, replace = one.guest, f"`provd host replace {facts.node.lower()}`"
     awaited = guest.disks_wait_for or guest.backups_wait_for
     if servers := dict.fromkeys(str(it) for it in awaited if it.vmid != one.vmid):
@@ -102,7 +102,7 @@ def without_source(facts: RescueFacts, one: Stranded, request: RescueRequest) ->
 
 
 def placed(
-    facts: RescueFacts, one: Stranded, option: Option, place: Placement, servers: Sequence[PlannedGuest]
+    facts: RescueFacts, one: AffectedGuest, option: Option, place: Placement, servers: Sequence[PlannedGuest]
 ) -> PlannedGuest:
     copy, verdict = option.copy, Verdict.COMES
     if option.needs_consent or any(it.verdict is Verdict.NEEDS_CONSENT for it in servers):
@@ -127,7 +127,7 @@ def placed(
     )
 
 
-def _about_guest(guest: GuestRemains, servers: Sequence[PlannedGuest]) -> Iterator[str]:
+def _about_guest(guest: GuestCondition, servers: Sequence[PlannedGuest]) -> Iterator[str]:
     if jobs := dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME):
         yield f"It is {' and '.join(jobs)}."
     if guest.is_in_hands_of_ha and not guest.has_moved:
@@ -140,7 +140,7 @@ def _about_guest(guest: GuestRemains, servers: Sequence[PlannedGuest]) -> Iterat
             yield f"Guest {server.vmid} comes from a {server.source}, so its restored disks have older data."
 
 
-def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placement) -> Iterator[str]:
+def _about_copy(facts: RescueFacts, one: AffectedGuest, option: Option, place: Placement) -> Iterator[str]:
     guest, copy, storages = one.guest, option.copy, dict(place.storages)
     lost = {it.key for it in option.losses}
     yield from in_older_backups({key: backup for key, backup in guest.older.items() if key in lost})
@@ -170,7 +170,7 @@ def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placem
         yield f"A data disk of {facts.node} may have newer data of {listed(twice)}, which provd keeps."
 
 
-def _row(one: Stranded, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
+def _row(one: AffectedGuest, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
     backups = dict.fromkeys(BackupChoice(it.volume, it.at) for it in one.backups if not it.defect)
     return PlannedGuest(
         vmid=one.vmid,
@@ -183,5 +183,5 @@ def _row(one: Stranded, verdict: Verdict, message: str, advice: str = "") -> Pla
     )
 
 
-def _file(one: Stranded) -> str:
+def _file(one: AffectedGuest) -> str:
     return one.stored.file_on(one.stored.node)

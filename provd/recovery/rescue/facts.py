@@ -11,18 +11,18 @@ from provd.cluster.storage.location import locate_path
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.guests.guest_orders import GuestTask
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import GuestFate, GuestRemains
+from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import Offers
 
 
 @frozen(kw_only=True)
-class Stranded:
+class AffectedGuest:
     """A guest that the dead node has, or had when it died."""
 
     stored: StoredGuest
-    found: GuestFate
+    found: GuestRecovery
     backups: Sequence[ListedBackup] = ()
     task: GuestTask | None = None
     was_off: bool = False
@@ -34,7 +34,7 @@ class Stranded:
         return self.stored.vmid
 
     @property
-    def guest(self) -> GuestRemains:
+    def guest(self) -> GuestCondition:
         return self.found.guest
 
 
@@ -51,7 +51,7 @@ class RescueFacts:
     cluster: Cluster | str
     """A text says why provd could not read the cluster."""
     life: SignsOfLife = field(factory=SignsOfLife)
-    guests: Sequence[Stranded] = ()
+    guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)
     servers: Servers = field(factory=Servers)
     layout: ClusterLayout = field(factory=ClusterLayout)

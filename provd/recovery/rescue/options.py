@@ -15,7 +15,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue import missing_devices
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.recovery.rescue.sources import Copy
 
 _CREATE_NO_VOLUMES = ("iscsi", "iscsidirect", "esxi")
@@ -32,7 +32,13 @@ class Option:
 
 
 def best_option(
-    facts: RescueFacts, one: Stranded, copies: Sequence[Copy], choice: GuestChoice, node: str, *, starts: bool
+    facts: RescueFacts,
+    one: AffectedGuest,
+    copies: Sequence[Copy],
+    choice: GuestChoice,
+    node: str,
+    *,
+    starts: bool,
 ) -> Option | str:
     """Or why the node cannot take it, as a clause."""
     guest, config = one.guest, one.stored.config
@@ -56,7 +62,7 @@ def best_option(
     return ", ".join(dict.fromkeys(map(str, found)))
 
 
-def _with_servers_back(facts: RescueFacts, one: Stranded, node: str) -> RescueFacts:
+def _with_servers_back(facts: RescueFacts, one: AffectedGuest, node: str) -> RescueFacts:
     """The guest comes after the servers of the volumes that nobody can reach now."""
     if not (awaited := [it for it in one.guest.volumes if it.place is Place.UNREACHABLE]):
         return facts
@@ -66,7 +72,7 @@ def _with_servers_back(facts: RescueFacts, one: Stranded, node: str) -> RescueFa
     return evolve(facts, offers=offers, present=facts.present | shares)
 
 
-def _refusal(facts: RescueFacts, one: Stranded, copy: Copy, choice: GuestChoice, node: str) -> str:
+def _refusal(facts: RescueFacts, one: AffectedGuest, copy: Copy, choice: GuestChoice, node: str) -> str:
     if copy.nodes is not None and node not in copy.nodes:
         return f"{node} cannot read its {copy.source}"
     for disk in one.stored.disks:
@@ -81,7 +87,12 @@ def _refusal(facts: RescueFacts, one: Stranded, copy: Copy, choice: GuestChoice,
 
 
 def _option(
-    facts: RescueFacts, one: Stranded, copy: Copy, choice: GuestChoice, node: str, devices: Sequence[Loss]
+    facts: RescueFacts,
+    one: AffectedGuest,
+    copy: Copy,
+    choice: GuestChoice,
+    node: str,
+    devices: Sequence[Loss],
 ) -> Option:
     data, reasons = list(_lost_data(facts, one, copy, node)), dict[str, list[str]]()
     if copy.backup and one.guest.backup and any(it.is_cloud_init for it in one.guest.backup.volumes):
@@ -103,7 +114,7 @@ def _option(
     )
 
 
-def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
+def _lost_data(facts: RescueFacts, one: AffectedGuest, copy: Copy, node: str) -> Iterator[Loss]:
     for volume in one.guest.volumes:
         if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
             advice = f"mount {share.source} at {share.mount_point} on {node} too"
@@ -119,7 +130,7 @@ def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iter
 
 
 def _new_volume(
-    facts: RescueFacts, one: Stranded, copy: Copy, disk: Volume, choice: GuestChoice, node: str
+    facts: RescueFacts, one: AffectedGuest, copy: Copy, disk: Volume, choice: GuestChoice, node: str
 ) -> NewVolume:
     """A confirmation names each storage, so its guests fit in whatever order they are placed."""
 
@@ -152,7 +163,7 @@ def missing_room(
     return fitting.missing_room()
 
 
-def _storages(facts: RescueFacts, one: Stranded, disk: Volume, node: str) -> list[str]:
+def _storages(facts: RescueFacts, one: AffectedGuest, disk: Volume, node: str) -> list[str]:
     """Its own comes first. A directory comes after the pools, because it is often on the node's root disk.
 
     No guest gets a new dependency on another one.

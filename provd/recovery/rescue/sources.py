@@ -6,11 +6,11 @@ from datetime import datetime, timedelta
 from attrs import evolve, frozen
 
 from provd.domain.guests.infrastructure_guests import Server
-from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, restoration
+from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, restoration
 from provd.domain.recovery.rescue import Source
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
 FRESH = timedelta(hours=26)
 """A guest with a backup that is so new does not wait for a server that may have a newer one."""
@@ -33,7 +33,9 @@ class Copy:
         return self.source is Source.BACKUP and not self.backup
 
 
-def copies(facts: RescueFacts, one: Stranded, coming: Collection[int], whole: Collection[int]) -> list[Copy]:
+def copies(
+    facts: RescueFacts, one: AffectedGuest, coming: Collection[int], whole: Collection[int]
+) -> list[Copy]:
     """The servers in `coming` run before it, and those in `whole` have all their disks and devices."""
     guest, after = one.guest, _awaited(one.guest.disks_wait_for, coming)
     if guest.is_unfinished or (not after and any(it.place is Place.UNREACHABLE for it in guest.volumes)):
@@ -49,7 +51,7 @@ def copies(facts: RescueFacts, one: Stranded, coming: Collection[int], whole: Co
     return [evolve(it, after=tuple(sorted({*after, *it.after}))) for it in found]
 
 
-def _at_hand(facts: RescueFacts, one: Stranded, guest: GuestRemains) -> Iterator[Copy]:
+def _at_hand(facts: RescueFacts, one: AffectedGuest, guest: GuestCondition) -> Iterator[Copy]:
     yield Copy(source=Source.SHARED, lacks=[it.key for it in guest.volumes if not it.is_found])
     if (replica := guest.replica) is not None:
         yield Copy(source=Source.REPLICA, at=replica.at, lacks=guest.replica_lacks, nodes=[replica.node])
@@ -61,7 +63,7 @@ def _at_hand(facts: RescueFacts, one: Stranded, guest: GuestRemains) -> Iterator
         yield from (evolve(it, at=backup.at, backup=backup.volume) for it in _restore(guest, nodes))
 
 
-def _is_enough(copy: Copy, one: Stranded, at: datetime) -> bool:
+def _is_enough(copy: Copy, one: AffectedGuest, at: datetime) -> bool:
     """What no backup has, like a bind mount, is no reason to pass over a fresh copy."""
     guest, is_fresh = one.guest, copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
@@ -71,7 +73,9 @@ def _is_enough(copy: Copy, one: Stranded, at: datetime) -> bool:
     return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
-def _later(facts: RescueFacts, one: Stranded, guest: GuestRemains, coming: Collection[int]) -> Iterator[Copy]:
+def _later(
+    facts: RescueFacts, one: AffectedGuest, guest: GuestCondition, coming: Collection[int]
+) -> Iterator[Copy]:
     """Nobody can open this backup yet, so the configuration tells which volumes it should have."""
     storages, after = [], set[int]()
     for storage in guest.unsearched:
@@ -87,7 +91,7 @@ def _later(facts: RescueFacts, one: Stranded, guest: GuestRemains, coming: Colle
         yield from (evolve(it, after=tuple(after)) for it in _restore(evolve(guest, backup=expected), nodes))
 
 
-def _restore(guest: GuestRemains, nodes: Collection[str]) -> Iterator[Copy]:
+def _restore(guest: GuestCondition, nodes: Collection[str]) -> Iterator[Copy]:
     work = restoration(guest, elsewhere=True)
     if work.restored and not work.doubtful:
         yield Copy(source=Source.BACKUP, restored=work.restored, lacks=work.lacking, nodes=nodes)

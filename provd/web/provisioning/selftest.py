@@ -12,7 +12,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.domain.provisioning.selftest import SelftestRecord
 from provd.provisioning.selftest.checks import CheckedSelftest, SelftestRequest
-from provd.provisioning.selftest.machines import fate_of
+from provd.provisioning.selftest.machines import describe_machine
 from provd.store import operations
 from provd.store.baremetal import selftests
 from provd.store.database import Db
@@ -143,7 +143,7 @@ def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
         "unproven": proof.unproven if proof else (),
         "machine_exists": not record.is_gone,
         "keep_until": rfc3339(record.keep_until) if record.keep_until else None,
-        "machine": fate_of(record),
+        "machine": describe_machine(record),
     }
 
 

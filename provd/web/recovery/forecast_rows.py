@@ -45,7 +45,7 @@ class Volume:
 
 
 @frozen(kw_only=True)
-class Fate:
+class ShownRecovery:
     outcome: Outcome
     source: str
     target: str
@@ -59,7 +59,7 @@ class Fate:
 @frozen(kw_only=True)
 class GuestRow:
     guest: GuestForecast
-    fates: Sequence[tuple[str, Fate]]
+    fates: Sequence[tuple[str, ShownRecovery]]
     """Each with the failure after which it applies. Empty text: after both."""
     outcome: Outcome
     """The worse one."""
@@ -129,9 +129,9 @@ def _guest(
     )
 
 
-def _fate(guest: GuestForecast, at: datetime) -> Fate:
+def _fate(guest: GuestForecast, at: datetime) -> ShownRecovery:
     comes = guest.way is not Way.NONE
-    return Fate(
+    return ShownRecovery(
         outcome=guest.outcome,
         source=words.source(guest),
         target=words.target(guest),

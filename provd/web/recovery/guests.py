@@ -7,7 +7,7 @@ from quart import Blueprint, g
 
 from provd.cluster.guests.task_list import TaskList
 from provd.domain.guests.guest_orders import GuestAction, GuestOrders, GuestTask
-from provd.domain.guests.recovery_options import Fate
+from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.store import operations
 from provd.store.guests import guest_orders
@@ -22,7 +22,7 @@ class GuestTaskView(TypedDict):
     node: str
     """The node that has its configuration."""
     template: bool
-    fate: Fate
+    fate: RecoveryOption
     message: str
     checked_at: Time
     actions: Sequence[GuestAction]

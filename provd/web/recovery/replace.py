@@ -10,7 +10,7 @@ from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Result
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
-from provd.domain.guests.recovery_options import Fate, GuestFate, Place
+from provd.domain.guests.recovery_options import GuestRecovery, Place, RecoveryOption
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
@@ -62,7 +62,7 @@ class VolumeFateView(TypedDict):
 class GuestFateView(TypedDict):
     vmid: int
     name: str
-    fate: Fate
+    fate: RecoveryOption
     message: str
     backup: str | None
     """What `restore_guests` would restore."""
@@ -146,7 +146,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     }
 
 
-def _fate_view(facts: ReplacementFacts, found: GuestFate) -> GuestFateView:
+def _fate_view(facts: ReplacementFacts, found: GuestRecovery) -> GuestFateView:
     guest, final = found.guest, facts.outlook.final_backup(found)
     return {
         "vmid": guest.vmid,

@@ -6,7 +6,7 @@ from attrs import evolve
 
 from provd.domain.guests.guest_orders import GuestTask
 from provd.domain.guests.guest_progress import NOT_STARTED, GuestProgress, GuestStage
-from provd.domain.guests.recovery_options import Fate
+from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.text.wording import guest_label, listed
 from provd.web.operations.result import Result
 
@@ -32,7 +32,7 @@ def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) ->
 
 def with_what_is_left(result: Result, node: str, tasks: Sequence[GuestTask]) -> Result:
     """For the latest rescue of a node that is still offline. `tasks` include guests that were left out."""
-    lost = [one for one in tasks if one.finding.fate is Fate.LOST and not one.finding.actions]
+    lost = [one for one in tasks if one.finding.fate is RecoveryOption.LOST and not one.finding.actions]
     if not lost:
         return result
     names = listed([guest_label(one.vmid, one.finding.name) for one in lost])

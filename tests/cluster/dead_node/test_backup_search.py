@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from cluster.dead_node.test_guests import NOW, PVESH, SAVED, VM, lab  # noqa: F401
 from provd.cli.recovery import guests as guests_cli
 from provd.cluster.dead_node import backup_search
-from provd.cluster.dead_node.guests import FateReader
+from provd.cluster.dead_node.guests import RecoveryReader
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder, finding_of
 from provd.domain.guests.infrastructure_guests import Role, Servers, Service
 from provd.proxmox.read.guest_config import GuestConfig
@@ -139,7 +139,7 @@ async def test_a_rescue_names_the_unmounted_disk_of_a_survivor(site):
 
 
 async def look_again(site, backup="", *, is_rescue=False):
-    [guest], reader = await FateReader.open(site.run, site.view, "pve3", [100])
+    [guest], reader = await RecoveryReader.open(site.run, site.view, "pve3", [100])
     return await evolve(reader, is_rescue=is_rescue).fate(guest, backup)
 
 

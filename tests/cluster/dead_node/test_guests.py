@@ -8,7 +8,7 @@ from attrs import define, evolve
 
 from fake_root import FakeRoot
 from provd.cluster.dead_node.disks import DeadNode
-from provd.cluster.dead_node.guests import FateReader, read_fates
+from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
 from provd.domain.guests.guest_orders import finding_of
@@ -86,7 +86,7 @@ class Lab:
         for vmid, config in enumerate(configs, 100):
             self.put(f"etc/pve/nodes/{node}/{kind}/{vmid}.conf", config)
         dead = DeadNode(OLD, None, frozenset({"10.0.0.3"}))
-        return await read_fates(self.run, self.view, "pve3", [100], dead=dead, **more)
+        return await read_recoveries(self.run, self.view, "pve3", [100], dead=dead, **more)
 
     async def fate(self, config, **more):
         [found] = await self.fates(config, **more)
@@ -360,7 +360,7 @@ async def test_a_backup_on_the_own_storage_of_a_survivor_serves_only_a_rescue(la
     found = await lab.fate(VM)
     assert (found.fate, found.backup, finding_of(found).actions) == ("backup", None, ("rescue",))
     assert "Only pve2 has it" in found.message
-    [guest], reader = await FateReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
+    [guest], reader = await RecoveryReader.open(lab.run, lab.view, "pve3", (), dead=DeadNode(OLD))
     assert (await evolve(reader, is_rescue=True).fate(guest, volume)).backup.volume == volume
 
 

@@ -7,7 +7,7 @@ import pytest
 from fake_root import FakeRoot
 from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.last_forecast import with_last_forecast
-from provd.cluster.last_node.facts import saved_fates
+from provd.cluster.last_node.facts import saved_recoveries
 from provd.cluster.last_node.steps import REFUSED, SOURCE, WRITE
 from provd.domain.errors import ProfileFailed
 from provd.domain.guests.infrastructure_guests import Servers
@@ -168,7 +168,7 @@ def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
     guest = {"nodes/pve1/lxc/101.conf": "rootfs: local:101/vm-101-disk-0.raw\n"}
     saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
     dead = DeadNode(Settings({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
-    [found] = saved_fates(saved, "pve1", dead, datetime.now(UTC), Servers())
+    [found] = saved_recoveries(saved, "pve1", dead, datetime.now(UTC), Servers())
     assert found.fate == fate
 
 
@@ -179,7 +179,7 @@ def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     scenario = Scenario(failure=Failure.MACHINE, guests=(duty_lab.guest(Origin.BACKUP, identity="web"),))
     seen = NodeForecast(node="pve1", at=datetime.now(UTC), scenarios=(scenario,))
     saved, at = ClusterFiles(entries(files)), seen.at + duty_lab.DAY
-    [found] = saved_fates(saved, "pve1", DeadNode(Settings({})), at, Servers())
+    [found] = saved_recoveries(saved, "pve1", DeadNode(Settings({})), at, Servers())
     found = with_last_forecast(found, [seen], at)
     assert found.fate == "unknown"
     assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is (name == "web")

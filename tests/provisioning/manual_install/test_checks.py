@@ -18,7 +18,7 @@ from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.guests.infrastructure_guests import Role
-from provd.domain.guests.recovery_options import GuestRemains, Place, fate_of
+from provd.domain.guests.recovery_options import GuestCondition, Place, recovery_of
 from provd.domain.provisioning.layout import Layout
 from provd.host_os.config_backup.diff_versions import with_machine
 from provd.host_os.config_backup.saved_system import Settings
@@ -234,8 +234,8 @@ def test_a_data_disk_without_a_serial_number_is_not_called_intact():
     ],
 )
 def test_an_old_stick_has_to_run_the_router_through_which_it_is_updated(machine, role, result):
-    guest = GuestRemains(vmid=100, kind="qemu", node="pve3", volumes=(), machine=machine)
-    fate = evolve(fate_of(guest, GOOD.at), guest=evolve(guest, serves=(SimpleNamespace(role=role),)))
+    guest = GuestCondition(vmid=100, kind="qemu", node="pve3", volumes=(), machine=machine)
+    fate = evolve(recovery_of(guest, GOOD.at), guest=evolve(guest, serves=(SimpleNamespace(role=role),)))
     newcomer = GOOD.taking(target(versions={"pve-qemu-kvm": "10.0.2-4"}))
     assert verdict(guest_checks.machine_types(evolve(dead(), newcomer=newcomer, guests=[fate]))) == result
 

@@ -5,7 +5,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node import query
 from provd.cluster.dead_node.disks import DeadNode
-from provd.cluster.dead_node.guests import read_fates
+from provd.cluster.dead_node.guests import read_recoveries
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.infrastructure_guests import Role, Service
 from provd.proxmox.read.probe import ClusterView
@@ -79,5 +79,7 @@ async def test_a_real_plan_does_not_trust_a_mount_from_the_dead_node(lab):
     await lab.look()
     view = ClusterView.of(evolve(lab.survey, cluster=lab.survey.cluster.with_off(["pve3"])))
     dead = DeadNode(lab.settings, None, frozenset({"10.0.0.3"}))
-    [fate] = await read_fates(lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead)
+    [fate] = await read_recoveries(
+        lambda node, command: lab.nodes[node].run(command), view, "pve3", dead=dead
+    )
     assert [one.key for one in fate.guest.volumes if one.is_found] == ["rootfs"]

@@ -13,7 +13,7 @@ from provd.domain.cluster.cluster import HaService
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.selection import DiskList
 from provd.domain.guests.infrastructure_guests import Servers
-from provd.domain.guests.recovery_options import GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.guests.recovery_options import GuestCondition, Place, VolumeCondition, recovery_of
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.host_os.config_backup.diff_versions import with_machine
@@ -147,10 +147,10 @@ def test_the_place_of_a_storage(storage, new_disks, place):
     ],
 )
 def test_disks_of_the_old_system_and_of_its_guests_are_spared(old, device, spared):
-    guest = GuestRemains(
-        vmid=100, kind="qemu", node="pve3", volumes=[VolumeFate("scsi1", device, Place.UNKNOWN)]
+    guest = GuestCondition(
+        vmid=100, kind="qemu", node="pve3", volumes=[VolumeCondition("scsi1", device, Place.UNKNOWN)]
     )
-    facts = evolve(dead(), old=old, guests=[fate_of(guest, SURVEY.at)])
+    facts = evolve(dead(), old=old, guests=[recovery_of(guest, SURVEY.at)])
     assert facts.disk_selection.spared == spared
 
 

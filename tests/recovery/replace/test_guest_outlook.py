@@ -8,7 +8,7 @@ from attrs import evolve
 
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.guests.infrastructure_guests import Candidate, Proof, Role, Server, Servers
-from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, VolumeCondition, recovery_of
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.recovery.replace import guest_checks
 from provisioning.preflight.test_checks import GOOD
@@ -21,8 +21,8 @@ ON_KEEPER = {"unsearched": ["pbs"], "backups_wait_for": (KEEPER,)}
 
 
 def guest(vmid, place=Place.SYSTEM_DISK, **more):
-    volumes = [VolumeFate("rootfs", f"local-lvm:vm-{vmid}-disk-0", place)]
-    return fate_of(GuestRemains(vmid=vmid, kind="lxc", node="pve3", volumes=volumes, **more), GOOD.at)
+    volumes = [VolumeCondition("rootfs", f"local-lvm:vm-{vmid}-disk-0", place)]
+    return recovery_of(GuestCondition(vmid=vmid, kind="lxc", node="pve3", volumes=volumes, **more), GOOD.at)
 
 
 def facts(guests, *chosen):

@@ -15,14 +15,21 @@ from provd.domain.errors import Invalid
 from provd.domain.guests.guest_orders import GuestTask, finding_of
 from provd.domain.guests.infrastructure_guests import Candidate, Role, Servers, Service
 from provd.domain.guests.migration import Affinity, Capacity, Migrations, Processor
-from provd.domain.guests.recovery_options import Backup, GuestRemains, Place, Replica, VolumeFate, fate_of
+from provd.domain.guests.recovery_options import (
+    Backup,
+    GuestCondition,
+    Place,
+    Replica,
+    VolumeCondition,
+    recovery_of,
+)
 from provd.domain.recovery.rescue import GuestChoice, RescueRequest
 from provd.proxmox.read.backups import ListedBackup
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import Offers
 from provd.recovery.rescue.decide import decide
-from provd.recovery.rescue.facts import RescueFacts, Stranded
+from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provisioning.preflight.test_checks import SURVEY, cluster
 
 NOW, NODES = SURVEY.at, ("pve1", "pve2")
@@ -44,22 +51,22 @@ def guest(vmid, *lines, backup=None, holder="", replica="", was_off=False, node=
     stored = StoredGuest(vmid=vmid, kind=kind, node=node, config=config, checksum="")
     places, holds = {"nas": Place.SHARED, "files": Place.UNREACHABLE}, frozenset({"scsi0", "rootfs"})
     volume, at = f"{'local' if holder else 'nas'}:backup/{vmid}", NOW - timedelta(hours=backup or 0)
-    remains = GuestRemains(
+    remains = GuestCondition(
         vmid=vmid,
         kind=kind,
         node=node,
         is_node_online=node in NODES,
         has_moved=node != "pve3",
         volumes=[
-            VolumeFate(it.key, it.name, places.get(it.storage, Place.SYSTEM_DISK)) for it in stored.disks
+            VolumeCondition(it.key, it.name, places.get(it.storage, Place.SYSTEM_DISK)) for it in stored.disks
         ],
         backup=Backup(volume, at, holds) if backup else None,
         replica=Replica(replica, NOW - timedelta(minutes=5), holds) if replica else None,
         **more,
     )
     listed = [ListedBackup(volume=volume, kind=kind, vmid=vmid, at=at, defect="", node=holder)] * bool(backup)
-    found = fate_of(Outage(SERVERS, SERVED.values()).explain(remains), NOW)
-    return Stranded(stored=stored, found=found, backups=listed, was_off=was_off)
+    found = recovery_of(Outage(SERVERS, SERVED.values()).explain(remains), NOW)
+    return AffectedGuest(stored=stored, found=found, backups=listed, was_off=was_off)
 
 
 def facts(*guests, memory=(8, 8), lvm=100, zfs=100, nas=0, **more):
@@ -397,7 +404,7 @@ def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
     config = "rootfs: tank:subvol-100-disk-0,size=0T\nmp0: tank:subvol-100-disk-1,mp=/a,backup=1,size=0T"
     container = guest(100, *config.splitlines())
     backup = evolve(opened(config, volume="nas:backup/ct/100/a")[1], size=302 << 30, at=NOW)
-    container = evolve(container, found=fate_of(evolve(container.guest, backup=backup), NOW))
+    container = evolve(container, found=recovery_of(evolve(container.guest, backup=backup), NOW))
     assert rows(facts(container, lvm=free))[100].target == target
 
 

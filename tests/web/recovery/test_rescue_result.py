@@ -4,7 +4,7 @@ import pytest
 
 from provd.domain.guests.guest_orders import Finding, GuestAction
 from provd.domain.guests.guest_progress import NOT_STARTED, GuestProgress, GuestStage
-from provd.domain.guests.recovery_options import Fate
+from provd.domain.guests.recovery_options import RecoveryOption
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.store import operations
 from provd.store.database import now
@@ -27,7 +27,7 @@ async def page_after(folder, outcome, progress, fates):
             rescue = operations.open_(db, host, Kind.GUESTS, "a test", now())
             guest_progress.put(db, rescue.id, *progress)
             for vmid, fate in enumerate(fates, 903):
-                actions = (GuestAction.RESCUE,) if fate is Fate.BACKUP else ()
+                actions = (GuestAction.RESCUE,) if fate is RecoveryOption.BACKUP else ()
                 found = Finding(
                     name="",
                     node="pve3",
@@ -44,17 +44,29 @@ async def page_after(folder, outcome, progress, fates):
         return Page(await html(parts, f"/ops/{await parts.store.write(record)}"))
 
 
-@pytest.mark.parametrize("fates", [[Fate.LOST], [Fate.LOST, Fate.BACKUP], [Fate.UNKNOWN], [Fate.BACKUP]])
+@pytest.mark.parametrize(
+    "fates",
+    [
+        [RecoveryOption.LOST],
+        [RecoveryOption.LOST, RecoveryOption.BACKUP],
+        [RecoveryOption.UNKNOWN],
+        [RecoveryOption.BACKUP],
+    ],
+)
 async def test_another_rescue_is_offered_unless_no_copy_is_left(tmp_path, fates):
     page = await page_after(
         tmp_path, Outcome.FAILED, [*RESCUED, GuestProgress(903, GuestStage.FAILED)], fates
     )
     assert "Running again: 901. Not rescued: 903" in page.text
     assert page.text.count("2 of 3") == page.text.count("Not rescued") == 1
-    assert ("903, of which provd found no copy. Keep the old disks" in page.text) == (Fate.LOST in fates)
-    assert ("/hosts/3#rescue" in page.all("href")) == (fates != [Fate.LOST])
-    assert ("Next, repair pve3" in page.text) == (fates == [Fate.LOST])
+    assert ("903, of which provd found no copy. Keep the old disks" in page.text) == (
+        RecoveryOption.LOST in fates
+    )
+    assert ("/hosts/3#rescue" in page.all("href")) == (fates != [RecoveryOption.LOST])
+    assert ("Next, repair pve3" in page.text) == (fates == [RecoveryOption.LOST])
 
 
 async def test_a_lost_guest_that_was_left_out_is_named_too(tmp_path):
-    assert "Not rescued: 903" in (await page_after(tmp_path, Outcome.DONE, RESCUED, [Fate.LOST])).text
+    assert (
+        "Not rescued: 903" in (await page_after(tmp_path, Outcome.DONE, RESCUED, [RecoveryOption.LOST])).text
+    )

@@ -18,7 +18,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.infrastructure_guests import NETWORK
-from provd.domain.guests.recovery_options import GuestFate
+from provd.domain.guests.recovery_options import GuestRecovery
 from provd.host_os.apt import match_versions
 from provd.host_os.ceph import steps as ceph
 from provd.operations.context import Context
@@ -153,7 +153,7 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
         one.vmid: evolve(one, start=True) for one in restore_steps.chosen(context) if one.vmid in orders
     }
     try:
-        fates = await restore_steps.settled_fates(context)
+        fates = await restore_steps.settled_recoveries(context)
         needed = _with_their_servers(orders.keys() & vmids, fates)
         due = restore_steps.worth_trying(
             context, [order for order in orders.values() if order.vmid in needed], fates
@@ -172,7 +172,7 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
     return running
 
 
-def _with_their_servers(vmids: Iterable[int], fates: Sequence[GuestFate]) -> set[int]:
+def _with_their_servers(vmids: Iterable[int], fates: Sequence[GuestRecovery]) -> set[int]:
     """Without the guests that run, or that are on another node by now."""
     waiting = {
         one.guest.vmid: restore_steps.needs_of(one)
