@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
-from provd.cluster.guests.restore_volumes.capacity import Fitting, usable
+from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate, usable
 from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, restoration
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import Probe, each
@@ -13,8 +13,8 @@ from provd.proxmox.read.resources import read_room
 
 
 async def with_free_space(
-    fitting: Fitting, probe: Probe, online: Sequence[str], dead: Collection[str] = ()
-) -> Fitting:
+    fitting: RestoreCandidate, probe: Probe, online: Sequence[str], dead: Collection[str] = ()
+) -> RestoreCandidate:
     """Ask for the storages that the restore writes to, and for others only if those are too small.
 
     The `dead` storages would not answer. If the node is offline, others can only tell of shared storages.
@@ -42,7 +42,7 @@ async def missing_at_home(
         return None
     restored = restoration(found).restored
     storages = {disk.key: disk.storage for disk in guest.disks if disk.key in restored}
-    fitting = Fitting(
+    fitting = RestoreCandidate(
         guest=guest, backup=found.backup, storages=storages, node=guest.node, defined=guest_query.storages
     )
     if fitting.missing_room() is None:  # It needs no temporary copy.

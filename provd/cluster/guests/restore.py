@@ -9,7 +9,7 @@ from attrs import evolve
 
 from provd.cluster.guests.restore_retry import RestoreFailed, run_fitted
 from provd.cluster.guests.restore_volumes import commands, recipe
-from provd.cluster.guests.restore_volumes.capacity import Fitting
+from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.recovery_options import Backup
@@ -103,11 +103,11 @@ def _fitting(
     storages: Mapping[str, str],
     dropped: Collection[str],
     listings: Listings,
-) -> Fitting:
+) -> RestoreCandidate:
     settings = {key: value for key, value in guest.config.settings.items() if key not in dropped}
     guest = evolve(guest, config=evolve(guest.config, settings=settings))
     present = {name for names in listings.values() for name in names}
-    return Fitting(guest=guest, backup=backup, storages=storages, node=guest.node, present=present)
+    return RestoreCandidate(guest=guest, backup=backup, storages=storages, node=guest.node, present=present)
 
 
 async def _unused(

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from attrs import evolve
 
 from provd.cluster.dead_node.free_space import with_free_space
-from provd.cluster.guests.restore_volumes.capacity import Fitting
+from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.recipe import Recipe
 from provd.cluster.guests.restore_volumes.sizes import is_subvolume
 from provd.domain.errors import ClusterFailed
@@ -35,7 +35,7 @@ class RestoreFailed(ClusterFailed):
         return ClusterFailed(f"{str(self).rstrip('.')}. {advice.rstrip('.')}")
 
 
-async def run_fitted(run: Run, fitting: Fitting, attempt: Attempt) -> str:
+async def run_fitted(run: Run, fitting: RestoreCandidate, attempt: Attempt) -> str:
     """Return the output of the attempt that has succeeded. Raises `ClusterFailed` and `SshFailed`."""
     probe = Probe(lambda _, command: run(command))
     if fitting.guest.kind == "lxc" and _depends_on_storage_types(fitting):
@@ -49,7 +49,7 @@ async def run_fitted(run: Run, fitting: Fitting, attempt: Attempt) -> str:
     return await _restore_machine(fitting, attempt)
 
 
-def _depends_on_storage_types(fitting: Fitting) -> bool:
+def _depends_on_storage_types(fitting: RestoreCandidate) -> bool:
     return bool(fitting.ordinary().temporary) or any(
         not disk.size or (is_subvolume(disk) and fitting.storages[disk.key] != disk.storage)
         for disk in fitting.guest.disks
@@ -57,7 +57,7 @@ def _depends_on_storage_types(fitting: Fitting) -> bool:
     )
 
 
-async def _restore_machine(fitting: Fitting, attempt: Attempt) -> str:
+async def _restore_machine(fitting: RestoreCandidate, attempt: Attempt) -> str:
     """Another restore can take the room. And a thin disk can fit although its full size does not."""
     first, single_disks = fitting.best(), fitting.single_disks()
     try:
@@ -76,7 +76,9 @@ async def _restore_machine(fitting: Fitting, attempt: Attempt) -> str:
         raise exc.with_advice(f"At the first attempt, {failure}") from exc
 
 
-async def _restore_container(fitting: Fitting, attempt: Attempt, probe: Probe, enlargements: int = 0) -> str:
+async def _restore_container(
+    fitting: RestoreCandidate, attempt: Attempt, probe: Probe, enlargements: int = 0
+) -> str:
     recipe = fitting.best()
     try:
         return await attempt(recipe)

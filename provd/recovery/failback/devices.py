@@ -61,7 +61,7 @@ class HomeNode:
 
 
 @define
-class Belongings:
+class ReturnedDevices:
     lines: list[Line] = Factory(list)
     """For its configuration."""
     returned: list[str] = Factory(list)
@@ -109,9 +109,9 @@ def mapping_of(line: Line) -> str:
     return next((one.path for one in config.paths() if one.is_mapped), "")
 
 
-def belongings(guest: RescuedGuest, stored: StoredGuest, home: HomeNode) -> Belongings:
+def returned_devices(guest: RescuedGuest, stored: StoredGuest, home: HomeNode) -> ReturnedDevices:
     """`guest` has only verified volumes."""
-    found, now = Belongings(), dict(stored.config.settings)
+    found, now = ReturnedDevices(), dict(stored.config.settings)
     unused = [(one.key, one.name) for one in guest.volumes if one.key.startswith("unused")]
     for line in dict.fromkeys([*guest.left, *unused]):
         key, value = line

@@ -18,7 +18,7 @@ from provd.operations.context import Context
 from provd.proxmox.commands.leave import STILL_RUNS
 from provd.proxmox.read import guests
 from provd.recovery.failback import commands
-from provd.recovery.failback.devices import Belongings, swapped
+from provd.recovery.failback.devices import ReturnedDevices, swapped
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.recovery.failback.record import planner_for
 from provd.recovery.failback.rename_volumes import make_way, observe_and_save
@@ -79,7 +79,9 @@ class GuestFailback:
             raise ClusterFailed(f"provd has not found {' and '.join(missing)} on {home.node}")
         lines = swapped([one for one in spares if one.volume.name not in home.in_use], stored)
         planned_failback = _possible(
-            planner.with_restart(PlannedFailback(guest=guest, stored=stored, belongings=Belongings(lines)))
+            planner.with_restart(
+                PlannedFailback(guest=guest, stored=stored, belongings=ReturnedDevices(lines))
+            )
         )
         if not is_recorded:
             await context.fleet.change(

@@ -23,7 +23,7 @@ from provd.proxmox.read.probe import run_on
 from provd.proxmox.read.resources import read_room
 from provd.recovery.failback import storage_route
 from provd.recovery.failback.collect import HomeObservation
-from provd.recovery.failback.devices import Belongings, belongings
+from provd.recovery.failback.devices import ReturnedDevices, returned_devices
 
 
 @frozen(kw_only=True)
@@ -39,7 +39,7 @@ class PlannedFailback:
     """The volumes at home that get another name first."""
     moves: Mapping[str, str] = Factory(dict)
     """By key, the storages to which volumes move afterwards."""
-    belongings: Belongings = Factory(Belongings)
+    belongings: ReturnedDevices = Factory(ReturnedDevices)
     is_unrestored: bool = False
     """Its restore never happened, and its own volumes have survived."""
     restarts: bool = False
@@ -110,7 +110,7 @@ class Planner:
         if stored is None or not guest.returns:
             return PlannedFailback(guest=guest)
         planned_failback = PlannedFailback(
-            guest=guest, stored=stored, belongings=belongings(guest, stored, home)
+            guest=guest, stored=stored, belongings=returned_devices(guest, stored, home)
         )
         lock = stored.config.settings.get("lock")
         if stored.node not in self.look.view.online:

@@ -29,7 +29,7 @@ class Holder(StrEnum):
 
 
 @frozen(kw_only=True)
-class Equipment:
+class NodeDevices:
     classes: Mapping[str, str]
     """Of the PCI devices, by address."""
     usb_disks: frozenset[str]
@@ -74,7 +74,7 @@ def volumes_at(guest: StoredGuest, pattern: str) -> set[str]:
     return {*above[:1], *(key for path, key in mounts.items() if path.is_relative_to(top))}
 
 
-async def read_equipment(run: Run, node: str) -> Equipment:
+async def read_devices(run: Run, node: str) -> NodeDevices:
     """On that node. Raises `ClusterFailed`."""
     said = named_facts(await run(shell(_SCRIPT)))
     mappings: dict[str, list[str]] = {}
@@ -87,7 +87,7 @@ async def read_equipment(run: Run, node: str) -> Equipment:
         excluded = tuple(path for line in said["excluded"] for path in shlex.split(line))
     except ValueError as exc:
         raise ClusterFailed("exclude-path in /etc/vzdump.conf has an open quote") from exc
-    return Equipment(
+    return NodeDevices(
         classes=dict(line.partition(" ")[::2] for line in said["pci"]),
         usb_disks=frozenset(said["usb_disk"]),
         mappings=mappings,

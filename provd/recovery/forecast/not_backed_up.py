@@ -13,7 +13,7 @@ from provd.proxmox.read.guest_config import holds_data, is_runtime_path
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import NoAnswer
 from provd.recovery.forecast.after_failure import Aftermath, Left
-from provd.recovery.forecast.devices import Equipment, Holder, passed_through, read_equipment, volumes_at
+from provd.recovery.forecast.devices import Holder, NodeDevices, passed_through, read_devices, volumes_at
 
 _HARMLESS = re.compile(
     r"(?i)(^|/)(\.?caches?|te?mp|logs?|lost\+found|__pycache__|node_modules|transcodes?)(/|[?*]*$)"
@@ -49,7 +49,7 @@ async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]
     mapped, devices = [one for one in config.paths() if one.is_mapped], passed_through(config)
     found: list[VolumeForecast] = []
     if mapped or devices:
-        equipment = await _equipment(moment, guest)
+        equipment = await _devices(moment, guest)
         if isinstance(equipment, NoAnswer):
             keys = [*(one.key for one in mapped), *devices]
             found = [_unread(key, f"the devices and mappings of {guest.node}") for key in keys]
@@ -74,7 +74,7 @@ async def left_out(
     """A backup does not record its exclusions, so those of today count."""
     if guest.kind != "lxc" or not backup:
         return []
-    equipment = await _equipment(moment, guest)
+    equipment = await _devices(moment, guest)
     jobs = await moment.probe.ask(moment.death.today.view.online, read_jobs)
     if isinstance(equipment, NoAnswer):
         return [_unread(EXCLUDE_PATH, f"/etc/vzdump.conf of {guest.node}")]
@@ -101,8 +101,8 @@ def _in_device(moment: Aftermath, guest: StoredGuest, holder: Holder) -> Left:
     return Left(Origin.UNKNOWN if holder is Holder.USB_CONTROLLER else Origin.NOTHING)
 
 
-async def _equipment(moment: Aftermath, guest: StoredGuest) -> Equipment | NoAnswer:
-    return await moment.probe.ask([guest.node], read_equipment, guest.node)
+async def _devices(moment: Aftermath, guest: StoredGuest) -> NodeDevices | NoAnswer:
+    return await moment.probe.ask([guest.node], read_devices, guest.node)
 
 
 def _unread(key: str, what: str) -> VolumeForecast:

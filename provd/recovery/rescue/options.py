@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve, frozen
 
-from provd.cluster.guests.restore_volumes.capacity import Fitting
+from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.cluster.guests.restore_volumes.sizes import planned_space
 from provd.cluster.guests.restore_volumes.slots import is_cloud_init
 from provd.domain.cluster.storage_content import takes_disks_of
@@ -157,7 +157,7 @@ def missing_room(
     if backup is None:
         return None
     free = {storage: room for (name, storage), room in facts.offers.members.room.items() if name == node}
-    fitting = Fitting(
+    fitting = RestoreCandidate(
         guest=guest, backup=backup, storages=storages, node=node, defined=facts.storages, free=free
     )
     return fitting.missing_room()

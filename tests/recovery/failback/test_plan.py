@@ -12,7 +12,7 @@ from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.recovery.failback import storage_route
 from provd.recovery.failback.collect import HomeObservation, _has_disks
-from provd.recovery.failback.devices import HomeNode, belongings, is_same_guest
+from provd.recovery.failback.devices import HomeNode, is_same_guest, returned_devices
 
 AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
 PHOTOS = ("mp0", f"{OLD},mp=/photos")
@@ -37,7 +37,9 @@ def rescued(*left, **settings):
 
 def given(line, guest, **changes):
     home = evolve(HOME, **changes)
-    return belongings(HomeObservation(view=None, home=home, configs={}).verified(rescued(line)), guest, home)
+    return returned_devices(
+        HomeObservation(view=None, home=home, configs={}).verified(rescued(line)), guest, home
+    )
 
 
 @pytest.mark.parametrize(

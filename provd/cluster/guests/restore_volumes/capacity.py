@@ -22,7 +22,7 @@ def usable(free: int) -> int:
 
 
 @frozen(kw_only=True)
-class Fitting:
+class RestoreCandidate:
     """The restore of one guest on one node."""
 
     guest: StoredGuest

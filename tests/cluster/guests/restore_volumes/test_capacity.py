@@ -8,7 +8,7 @@ from attrs import evolve
 
 from cluster.guests.restore_volumes.test_recipe import ARCHIVE, CONTAINER, opened
 from provd.cluster.guests.restore_retry import RestoreFailed, run_fitted
-from provd.cluster.guests.restore_volumes.capacity import Fitting
+from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import StorageDefinition
 
@@ -23,7 +23,9 @@ def fitting(config, storages, archive=SERVER, data=0, **free):
     """Sizes are in GiB."""
     guest, backup = opened(config, volume=archive)
     backup, free = evolve(backup, size=data << 30), {name: size << 30 for name, size in free.items()}
-    return Fitting(guest=guest, backup=backup, storages=storages, node="pve3", defined=DEFINED, free=free)
+    return RestoreCandidate(
+        guest=guest, backup=backup, storages=storages, node="pve3", defined=DEFINED, free=free
+    )
 
 
 @pytest.mark.parametrize(
