@@ -83,13 +83,13 @@ from provd.provisioning.hosts.mark_ready import ReadyMarker
 from provd.provisioning.hosts.register import HostRegistry
 from provd.provisioning.manual_install.start import SystemAdder
 from provd.provisioning.manual_install.target import ManualInstallReader
-from provd.provisioning.preflight.address_conflicts import Occupants
+from provd.provisioning.preflight.address_conflicts import AddressConflicts
 from provd.provisioning.preflight.collect import Preflight
-from provd.provisioning.preflight.install_facts import ComebackReader
+from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
-from provd.provisioning.preflight.unknown_systems import Strangers
+from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.provisioning.rebuild.start import RebuildStarter
 from provd.provisioning.remove.start import DecommissionStarter
 from provd.provisioning.selftest.checks import SelftestChecks
@@ -210,12 +210,12 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             access=access,
             protection=protection,
             power=power,
-            comeback=ComebackReader(config, admin, image_samples),
+            install_facts=InstallFactsReader(config, admin, image_samples),
             restoration=RestorationReader(config, old_system),
             members=node_machines,
             reader=NodeReader(admin, connection),
-            occupants=Occupants(config, admin, boot.neighbours.by_arp),
-            strangers=Strangers(config, boot.neighbours.addresses_of),
+            address_conflicts=AddressConflicts(config, admin, boot.neighbours.by_arp),
+            strangers=UnknownSystems(config, boot.neighbours.addresses_of),
         )
         pending_updates = PendingUpdates(fleet, admin, connection)
         node_checks = NodeChecks(preflight, pending_updates)

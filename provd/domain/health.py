@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from attrs import frozen
 
-from provd.domain.guests.last_guests import Resident
+from provd.domain.guests.last_guests import LastGuest
 from provd.domain.operations import BUILDS, Kind, Operation
 
 
@@ -109,7 +109,7 @@ class Reading:
     """It is read together with the pools."""
     release: str = ""
     """Of Proxmox VE."""
-    guests: tuple[Resident, ...] = ()
+    guests: tuple[LastGuest, ...] = ()
 
 
 def lost_votes(readings: Mapping[str, Reading]) -> dict[str, QDevice]:

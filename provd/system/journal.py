@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer as Buffer  # collections.abc.Buffer is younger than 3.11
 
 JOURNAL_SOCKET = Path("/run/systemd/journal/socket")
-JOURNAL_PATIENCE = 0.5
+JOURNAL_TIMEOUT = 0.5
 """Seconds to wait for a busy journald. Then the record is dropped, so that the event loop is not blocked."""
 LONGEST_MESSAGE = 8192
 """Maximum characters of a message. Limits quoted text."""
@@ -190,7 +190,7 @@ class JournalHandler(DatagramHandler):
         if self.sock is None:
             self.sock = self.makeSocket()
         # Do not wait again while records are being dropped.
-        self.sock.settimeout(0 if self.lost else JOURNAL_PATIENCE)
+        self.sock.settimeout(0 if self.lost else JOURNAL_TIMEOUT)
         try:
             try:
                 self.sock.sendto(datagram, self.host)

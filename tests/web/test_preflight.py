@@ -298,7 +298,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.cluster_access,
         parts.protection,
         parts.power,
-        parts.rebuild_starter.preflight.comeback,
+        parts.rebuild_starter.preflight.install_facts,
         RestorationReader(parts.config, parts.old_system),
         parts.node_machines,
         NodeReader(parts.node_machines.admin, parts.cluster_connection),

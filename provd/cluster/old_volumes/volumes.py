@@ -96,8 +96,10 @@ class GuestVolumes:
         host = self.fleet.store.read(partial(host_of, node=node))
         recorded = {without_base(spare.volume.name): spare for spare in self._recorded(host)}
         datasets, unique = await self._compare(node, recorded)
-        residents = await remains.read_guests(self._on(node), node)
-        used = {without_base(volume.name) for guest in residents for volume in guest.config.all_volumes()}
+        last_known_guests = await remains.read_guests(self._on(node), node)
+        used = {
+            without_base(volume.name) for guest in last_known_guests for volume in guest.config.all_volumes()
+        }
         copies = [name for name in sorted(datasets.keys() - used) if datasets[name].replication_snapshots]
         found = [] if unique.isdisjoint(copies) else copies  # The disks of one moment belong together.
         if host is None:

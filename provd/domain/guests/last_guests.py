@@ -12,7 +12,7 @@ from provd.domain.text.wording import counted, guest_label, listed
 
 
 @frozen(kw_only=True)
-class Resident:
+class LastGuest:
     vmid: int
     name: str = ""
     was_off: bool = False
@@ -31,17 +31,17 @@ class Resident:
 
 
 def follow(
-    node: str, before: Sequence[Resident], guests: Iterable[Guest], *, is_online: bool
-) -> tuple[Resident, ...]:
+    node: str, before: Sequence[LastGuest], guests: Iterable[Guest], *, is_online: bool
+) -> tuple[LastGuest, ...]:
     """`guests` are those of the whole cluster. An online node forgets those that have left it."""
     known, found = {one.vmid: one for one in before}, []
     for guest in guests:
         is_here = guest.node.lower() == node
         if guest.template or not (is_here or (guest.vmid in known and not is_online)):
             continue
-        old = known.get(guest.vmid, Resident(vmid=guest.vmid))
+        old = known.get(guest.vmid, LastGuest(vmid=guest.vmid))
         found.append(
-            Resident(
+            LastGuest(
                 vmid=guest.vmid,
                 name=guest.name or old.name,
                 was_off=guest.status == "stopped" if is_online and guest.status != "unknown" else old.was_off,
@@ -52,12 +52,12 @@ def follow(
     return tuple(sorted(found, key=lambda one: (one.was_off, one.vmid)))
 
 
-def whereabouts(residents: Sequence[Resident]) -> str:
+def whereabouts(last_known_guests: Sequence[LastGuest]) -> str:
     """Sentences about the guests of an offline node."""
     sentences = []
-    if down := [one.label for one in residents if one.is_down]:
+    if down := [one.label for one in last_known_guests if one.is_down]:
         sentences.append(f"{counted(down, 'guest')} {'are' if down[1:] else 'is'} down: {listed(down)}.")
-    for node in sorted({one.moved_to for one in residents if one.runs_there}):
-        there = [one.label for one in residents if one.runs_there and one.moved_to == node]
+    for node in sorted({one.moved_to for one in last_known_guests if one.runs_there}):
+        there = [one.label for one in last_known_guests if one.runs_there and one.moved_to == node]
         sentences.append(f"{node} now runs {listed(there)}.")
     return " ".join(sentences)

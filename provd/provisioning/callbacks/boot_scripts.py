@@ -71,7 +71,7 @@ class BootScripts:
         mac = parse_mac(mac_text)
         known = registered_host(self._fleet, [mac])
         if known is None:
-            return self._script_for_stranger(mac, address, label)
+            return self._script_for_unknown_machine(mac, address, label)
         version = IpxeVersion.of_user_agent(user_agent)
         client = f"iPXE {version}" if version else "an unknown client"
         self._report(known, Hop.SCRIPT, f"fetched its boot script with {client}", address)
@@ -192,7 +192,7 @@ class BootScripts:
             )
         return host
 
-    def _script_for_stranger(self, mac: Mac, address: str, label: str) -> str:
+    def _script_for_unknown_machine(self, mac: Mac, address: str, label: str) -> str:
         unknown = self._config.pxe.unknown
         if unknown is not Unknown.IGNORE:
             message = "requested an iPXE script"

@@ -88,7 +88,7 @@ class HostEditor:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
         if new.options.address != old.options.address:
             _check_address(new, others, members)
-            _check_occupants(db, new, self.config.server.public_url)
+            _check_address_conflicts(db, new, self.config.server.public_url)
         server_type = self.server_types.of(new)
         if server_type is None:
             known = ", ".join(sorted(self.server_types.current)) or "none"
@@ -190,7 +190,7 @@ def _check_is_own_node(old: Host, new: Host, members: list[NodeMachine]) -> None
             raise Invalid(f"{member} has no network card {new.mac}", field)
 
 
-def _check_occupants(db: Db, host: Host, public_url: str) -> None:
+def _check_address_conflicts(db: Db, host: Host, public_url: str) -> None:
     """The checks of an installation also look for machines that provd does not know."""
     if (address := host.options.address) is None or address.cidr.ip == host.ip:
         return

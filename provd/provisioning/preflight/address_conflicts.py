@@ -24,14 +24,14 @@ _SCRIPT = files(__package__).joinpath("address_conflicts.sh").read_text()
 
 
 @frozen
-class Occupant:
+class AddressConflict:
     address: IPAddress
     who: str
     """Empty: provd could not look."""
     is_certain: bool = False
 
     @classmethod
-    def of_card(cls, address: IPAddress, mac: Mac) -> "Occupant":
+    def of_card(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
         return cls(address, f"the machine {mac}")
 
 
@@ -46,32 +46,34 @@ def parse_answer(output: str) -> list[Mac]:
 
 def recorded(
     address: IPAddress, own: Collection[Mac], servers: Servers, public_url: str
-) -> Iterator[Occupant]:
+) -> Iterator[AddressConflict]:
     """These can be off now. What a guest has reported can be a lease that has ended."""
     text = str(address)
     if is_own(address) or urlsplit(public_url).hostname == text:
-        yield Occupant(address, "provd", is_certain=True)
+        yield AddressConflict(address, "provd", is_certain=True)
     for guest in servers.candidates.values():
         if text in guest.configured | guest.reported and guest.configured.isdisjoint(map(str, own)):
-            yield Occupant(address, f"guest {guest.label}", is_certain=text in guest.configured)
+            yield AddressConflict(address, f"guest {guest.label}", is_certain=text in guest.configured)
     for service in servers.services:
         if service.role is not None and text in service.addresses:
-            yield Occupant(address, f"the {service.role.noun}")
+            yield AddressConflict(address, f"the {service.role.noun}")
 
 
 @frozen(eq=False)
-class Occupants:
+class AddressConflicts:
     config: Config
     admin: ClusterAdmin
     by_arp: Callable[[IPv4Address], Mac | None]
 
-    async def find(self, address: IPAddress, own: Collection[Mac], *, ask_node: bool) -> Occupant | None:
+    async def find(
+        self, address: IPAddress, own: Collection[Mac], *, ask_node: bool
+    ) -> AddressConflict | None:
         """`own` are the cards of the machine that is to get it, which may have it as a lease."""
         for one in recorded(address, own, self.admin.servers, self.config.server.public_url):
             return one
         if (found := await self._answers(address, ask_node=ask_node)) is None:
-            return Occupant(address, "")
-        return next((Occupant.of_card(address, one) for one in found if one not in own), None)
+            return AddressConflict(address, "")
+        return next((AddressConflict.of_card(address, one) for one in found if one not in own), None)
 
     async def _answers(self, address: IPAddress, *, ask_node: bool) -> list[Mac] | None:
         """None: neither a node nor provd is in that network."""

@@ -27,12 +27,12 @@ from provd.domain.provisioning.boot_mode import BootMode
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.profile.apply import HostProfiles
-from provd.provisioning.preflight.address_conflicts import Occupants
+from provd.provisioning.preflight.address_conflicts import AddressConflicts
 from provd.provisioning.preflight.facts import ExternalInstaller, Facts, OtherHost
-from provd.provisioning.preflight.install_facts import ComebackReader
+from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.preflight.node_reader import NodeReader
 from provd.provisioning.preflight.restore_facts import RestorationReader
-from provd.provisioning.preflight.unknown_systems import Strangers
+from provd.provisioning.preflight.unknown_systems import UnknownSystems
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import LoginRefused
 from provd.proxmox.read.machine import Machine
@@ -79,15 +79,15 @@ class Preflight:
         access: ClusterAccess,
         protection: Protection,
         power: PowerControl,
-        comeback: ComebackReader,
+        install_facts: InstallFactsReader,
         restoration: RestorationReader,
         members: NodeMachines,
         reader: NodeReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
         image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
-        strangers: Strangers | None = None,
+        strangers: UnknownSystems | None = None,
         refusal: Callable[[], str] = str,
-        occupants: Occupants | None = None,
+        address_conflicts: AddressConflicts | None = None,
     ) -> None:
         """`refusal` says why provd changes no machine at all."""
         self._refusal = refusal
@@ -101,14 +101,14 @@ class Preflight:
         self._access = access
         self._protection = protection
         self._power = power
-        self.comeback = comeback
+        self.install_facts = install_facts
         self._members = members
         self._reader = reader
         self._restoration = restoration
         self._boot_mode = boot_mode
         self._image_processor = image_processor
         self._strangers = strangers
-        self._occupants = occupants
+        self._occupants = address_conflicts
 
     async def collect(
         self,
@@ -162,7 +162,7 @@ class Preflight:
             backups=machine.backups if machine is not None else 0,
             lookup=lookup,
             still_member=still_member,
-            comeback=await self.comeback.read(host, facts.cluster, default, password),
+            install_facts=await self.install_facts.read(host, facts.cluster, default, password),
             power=await self._find_power(host),
             restart_guests=restart_guests,
             sit_out=sit_out,
@@ -170,10 +170,10 @@ class Preflight:
             is_move=is_move,
             away=before | facts.away,
             new_cluster=new_cluster,
-            stranger=await self._find_stranger(facts, lookup),
+            stranger=await self._find_unknown_system(facts, lookup),
         )
         facts = await self.stop_facts_reader.add_to(facts, facts.stop_request)
-        return await self._with_occupants(await self._restoration.add_to(facts, restore, password))
+        return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
 
     async def foresee(self, host: Host, survey: Survey | str) -> Facts:
         """For a host that `survey` assumes to be dead. Its address and its power are not looked at."""
@@ -182,7 +182,7 @@ class Preflight:
         facts = evolve(
             facts,
             lookup=await self.recognize(host, survey, None),
-            comeback=await self.comeback.read(host, facts.cluster, image, None),
+            install_facts=await self.install_facts.read(host, facts.cluster, image, None),
         )
         return await self._restoration.add_to(facts, None, None)
 
@@ -200,12 +200,14 @@ class Preflight:
     async def recognize(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
         return await self._members.look_up(host, survey, password)
 
-    async def collect_comeback(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
+    async def collect_install_facts(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
         """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
         survey = await self._ask(host, password, node_details=False)
         facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
         facts = await self._restoration.add_snapshot_to(facts)
-        return evolve(facts, comeback=await self.comeback.read(host, facts.cluster, image, password))
+        return evolve(
+            facts, install_facts=await self.install_facts.read(host, facts.cluster, image, password)
+        )
 
     def _facts(
         self,
@@ -261,7 +263,7 @@ class Preflight:
             drain=self._config.proxmox.drain if drain is None else drain,
         )
 
-    async def _find_stranger(self, facts: Facts, lookup: Lookup) -> str:
+    async def _find_unknown_system(self, facts: Facts, lookup: Lookup) -> str:
         is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
         is_known = (
             is_known or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
@@ -272,13 +274,13 @@ class Preflight:
         known |= {one.address for one in self._store.read(members.everyone)}
         return await self._strangers.find(facts.host, known)
 
-    async def _with_occupants(self, facts: Facts) -> Facts:
+    async def _with_address_conflicts(self, facts: Facts) -> Facts:
         if self._occupants is None:
             return facts
-        own = {facts.host.mac, *(one.mac for one in facts.comeback.cards)}
+        own = {facts.host.mac, *(one.mac for one in facts.install_facts.cards)}
         ask_node = facts.cluster is not None and facts.credentials.ssh_key
         found = [await self._occupants.find(one, own, ask_node=ask_node) for one in facts.new_addresses]
-        return evolve(facts, occupants=tuple(filter(None, found)))
+        return evolve(facts, address_conflicts=tuple(filter(None, found)))
 
     async def _find_power(self, host: Host) -> PowerDriver | str | None:
         with trio.move_on_after(POWER_SECONDS):

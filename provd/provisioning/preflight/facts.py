@@ -43,9 +43,9 @@ from provd.host_os.restore.preview import Forecast
 from provd.host_os.restore.services import of_settings
 from provd.host_os.restore.uplinks import Uplink
 from provd.provisioning.manual_install.target import Target
-from provd.provisioning.preflight.address_conflicts import Occupant
+from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.first_network import first_network, simplest
-from provd.provisioning.preflight.install_facts import Comeback
+from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.proxmox.read.risks import Risks
 
 
@@ -174,7 +174,7 @@ class Facts(StopFacts):
     """The host's card has fetched a boot script before."""
     hardware: Hardware | None
     others: tuple[OtherHost, ...]
-    occupants: tuple[Occupant, ...] = ()
+    address_conflicts: tuple[AddressConflict, ...] = ()
     """Of the addresses that are new to the host."""
     lookup: Lookup = Factory(Lookup)
     """Which member its machine is, whatever the host is called."""
@@ -205,7 +205,7 @@ class Facts(StopFacts):
     """Why the running member could not tell what is on its disks."""
     chooses_system: bool = False
     """The request itself names the file system and the disks."""
-    comeback: Comeback = Factory(Comeback)
+    install_facts: InstallFacts = Factory(InstallFacts)
     restoration: Restoration = Factory(Restoration)
     peer: Peer | None = None
     address_choice: AddressChoice = Factory(AddressChoice)
@@ -219,8 +219,8 @@ class Facts(StopFacts):
         """Its release takes the place of the image, and it may have its future address already."""
         system = target.system
         itself = [
-            Occupant(system.ip, ""),
-            *(Occupant.of_card(system.ip, one.mac) for one in system.machine.links),
+            AddressConflict(system.ip, ""),
+            *(AddressConflict.of_card(system.ip, one.mac) for one in system.machine.links),
         ]
         is_own = runs_provd(evolve(self.host, mac=target.mac, ip=system.ip))
         return evolve(
@@ -228,7 +228,7 @@ class Facts(StopFacts):
             onto=target,
             image=target.release,
             hardware=system.hardware,
-            occupants=tuple(one for one in self.occupants if one not in itself),
+            address_conflicts=tuple(one for one in self.address_conflicts if one not in itself),
             protected=self.protected or (f"provd runs on the system at {system.address}" if is_own else ""),
         )
 

@@ -27,7 +27,7 @@ NAMES_SECONDS = 19.0
 
 
 @frozen(kw_only=True)
-class Comeback:
+class InstallFacts:
     image_problem: str = ""
     """What is wrong with the files of the image, as a sentence."""
     unread: str = ""
@@ -47,15 +47,15 @@ class Comeback:
 
 
 @frozen(eq=False)
-class ComebackReader:
+class InstallFactsReader:
     config: Config
     admin: ClusterAdmin
     samples: ImageSamples
 
     async def read(
         self, host: Host, cluster: Cluster | None, image: Image | None, password: Secret | None
-    ) -> Comeback:
-        found = Comeback(image_problem=self.image_problem(image))
+    ) -> InstallFacts:
+        found = InstallFacts(image_problem=self.image_problem(image))
         if cluster is None:
             return found
         found = evolve(found, names=await self._names(host, cluster, password))
@@ -78,7 +78,9 @@ class ComebackReader:
     def image_problem(self, image: Image | None) -> str:
         return "" if image is None or self.config.proxmox.installer_url else self.samples.files.problem(image)
 
-    async def _read_node(self, found: Comeback, name: str, mac: Mac, samples: Sequence[Sample]) -> Comeback:
+    async def _read_node(
+        self, found: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
+    ) -> InstallFacts:
         async with self.admin.open_node(name) as session:
             cards = await read_cards(session.run)
             found = evolve(found, cards=cards, unread="" if cards else "it reported no network card")

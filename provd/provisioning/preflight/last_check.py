@@ -20,7 +20,7 @@ class LastCheck:
 
     async def run(self, context: OperationContext) -> None:
         """Raises `CannotInstall`, and `ClusterFailed` if the cluster does not answer."""
-        facts = await self.preflight.collect_comeback(context.host, context.password, _image(context))
+        facts = await self.preflight.collect_install_facts(context.host, context.password, _image(context))
         if isinstance(facts.survey, str):
             raise ClusterFailed(facts.survey)
         overridden = context.fleet.store.read(lambda db: safeguards.of(db, context.operation.id)).overridden
@@ -35,7 +35,7 @@ class LastCheck:
 
     def require_image(self, context: OperationContext) -> None:
         """For a rebuild that continues after `run`, perhaps from a backup. Raises `CannotInstall`."""
-        if problem := self.preflight.comeback.image_problem(_image(context)):
+        if problem := self.preflight.install_facts.image_problem(_image(context)):
             raise CannotInstall(problem, advice=[IMPORT_AGAIN])
 
 

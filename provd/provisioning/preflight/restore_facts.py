@@ -97,7 +97,7 @@ class RestorationReader:
             latest = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
             found = evolve(found, unused=latest)
         source = pinned if found.present is None and saved is not None else None
-        is_static = facts.host.options.address is not None or facts.comeback.address is not None
+        is_static = facts.host.options.address is not None or facts.install_facts.address is not None
         if found.present is None and saved is None and is_static:
             source = self.old_system.store.read(lambda db: config_backup.latest(db, facts.host.id))
             if source is not None and source.has_archive:
@@ -136,8 +136,10 @@ class RestorationReader:
 
     def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
         """Adds address, domain and time zone where no other source has them, as without an SSH key."""
-        if facts.comeback.address is None:
-            facts = evolve(facts, comeback=evolve(facts.comeback, address=network.static_address(present)))
+        if facts.install_facts.address is None:
+            facts = evolve(
+                facts, install_facts=evolve(facts.install_facts, address=network.static_address(present))
+            )
         if present.source != "api":
             return facts
         host = evolve(facts.host, layout=from_api.layout(present, facts.name, facts.host.layout or Layout()))

@@ -21,7 +21,7 @@ def link_local(mac: Mac) -> IPv6Address:
 
 
 @frozen(eq=False)
-class Strangers:
+class UnknownSystems:
     config: Config
     addresses_of: Callable[[Mac], Collection[IPv4Address]]
     """Those at which provd has heard the card."""

@@ -122,7 +122,7 @@ class SelftestChecks:
         placement = best_placement([candidates[one.name] for one in chosen], needs)
         checks = [
             *read(_other_tests),
-            *await self._strays(),
+            *await self._misplaced_guests(),
             alike,
             *self._installer(image, plan),
             *placement.checks,
@@ -158,16 +158,18 @@ class SelftestChecks:
                 return sorted(cluster.nodes, key=lambda one: one.name) if cluster.quorate else no_quorum
         return unknown("cluster", "provd could not read the cluster.", problem, "See `provd cluster check`.")
 
-    async def _strays(self) -> list[Check]:
+    async def _misplaced_guests(self) -> list[Check]:
         """The machines of tests that this database does not know, for example after a restore."""
         known = {
             one.test.vm.vmid for one in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
         }
         with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
             guests = await self.machines.admin.guests(None, avoid="")
-            if strays := [one.label for one in guests if one.name.startswith(NAME) and one.vmid not in known]:
+            if misplaced := [
+                one.label for one in guests if one.name.startswith(NAME) and one.vmid not in known
+            ]:
                 message = (
-                    f"These guests look like machines of tests that provd does not know: {listed(strays)}."
+                    f"These guests look like machines of tests that provd does not know: {listed(misplaced)}."
                 )
                 return [warning("old machines", message, advice="Destroy them in Proxmox VE.")]
         return []

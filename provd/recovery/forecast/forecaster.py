@@ -27,7 +27,7 @@ from provd.recovery.forecast.causes import Causes
 from provd.recovery.forecast.guests import Ways, after_ha
 from provd.recovery.forecast.side_effects.effects import what_else_stops
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
-from provd.recovery.forecast.timeouts import Patience
+from provd.recovery.forecast.timeouts import StorageTimeouts
 from provd.recovery.replace.collect import ReplacementReader, dead_node
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
@@ -67,7 +67,10 @@ class Forecaster:
             raise ClusterFailed("the node is in no cluster. Run `provd cluster connect`")
         if survey.guests is None or survey.ha_services is None:
             raise ClusterFailed("the cluster does not list its guests and HA services")
-        run, vmids = Patience(partial(run_on, old_system.admin)).run, [one.vmid for one in survey.guests]
+        run, vmids = (
+            StorageTimeouts(partial(run_on, old_system.admin)).run,
+            [one.vmid for one in survey.guests],
+        )
         with one_dry_run():
             guests, reader = await RecoveryReader.open(run, ClusterView.of(survey), "", vmids)
             self._forget(reader.storages, guests)

@@ -14,7 +14,7 @@ MOST_WAITS = 3
 
 
 @frozen(eq=False)
-class Patience:
+class StorageTimeouts:
     """For one round. No other node gets a command that has failed slowly on several, and worked on none."""
 
     run_on: RunOn

@@ -95,13 +95,15 @@ class RescueReader:
             return RescueFacts(node=member.name, at=view.at, cluster=view.cluster)
         dead = await dead_node(self.old_system, host, member)
         node = member.name if member is not None else node_name(host, dead.settings)
-        residents = read(node_readings.everyone).get(host.hostname, Reading()).guests
-        others = {*known, *(one.vmid for one in residents)}
+        last_known_guests = read(node_readings.everyone).get(host.hostname, Reading()).guests
+        others = {*known, *(one.vmid for one in last_known_guests)}
         stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
         reader = evolve(reader, is_rescue=True, opened=memory.opened, vmids=tuple(one.vmid for one in stored))
-        return await self.facts(host, request, stored, reader, {one.vmid for one in residents if one.was_off})
+        return await self.facts(
+            host, request, stored, reader, {one.vmid for one in last_known_guests if one.was_off}
+        )
 
     async def facts(
         self,

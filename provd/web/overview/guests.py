@@ -74,8 +74,10 @@ def guests_by_node(
     at: datetime,
 ) -> dict[str, NodeGuests]:
     """`known` has the names that the cluster has forgotten. HA has given up on those in `failed`."""
-    residents = [one for report in reports.values() for one in report.reading.guests]
-    names = {one.vmid: one.name for one in residents} | {one.vmid: one.name for one in known if one.name}
+    last_known_guests = [one for report in reports.values() for one in report.reading.guests]
+    names = {one.vmid: one.name for one in last_known_guests} | {
+        one.vmid: one.name for one in known if one.name
+    }
     guests = {one.vmid: one for one in (listing.guests if listing is not None else _remembered(reports))}
     is_current = listing is not None and listing.is_current(at)
     orphans = {

@@ -6,7 +6,7 @@ from datetime import datetime
 from attrs import evolve, field, frozen
 
 from provd.domain.checks import Check
-from provd.domain.guests.last_guests import Resident
+from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Source, Verdict, real_losses
@@ -32,11 +32,13 @@ class Row:
     """The node for each guest that its action rescues: itself, and the servers that it needs."""
 
 
-def stored_rows(residents: Sequence[Resident], forecast: NodeForecast | None, at: datetime) -> list[Row]:
+def stored_rows(
+    last_known_guests: Sequence[LastGuest], forecast: NodeForecast | None, at: datetime
+) -> list[Row]:
     """They assume the worse failure. The order is that of the forecast, which has servers first."""
     worse, milder = (_foreseen(forecast, one) for one in (Failure.MACHINE, Failure.SYSTEM_DISK))
     order, rows = {vmid: place for place, vmid in enumerate(worse)}, []
-    for one in sorted(residents, key=lambda it: (not it.is_down, order.get(it.vmid, len(order)))):
+    for one in sorted(last_known_guests, key=lambda it: (not it.is_down, order.get(it.vmid, len(order)))):
         row = Row(vmid=one.vmid, name=one.name)
         if one.moved_to:
             row = evolve(row, source=f"It {'runs' if one.runs_there else 'is stopped'} on {one.moved_to}.")
@@ -78,10 +80,10 @@ def obstacles(plan: RescuePlan) -> list[Check]:
     return [one for one in plan.checks if one.blocks and not asked.get(one.name)]
 
 
-def planned_rows(plan: RescuePlan, residents: Sequence[Resident]) -> list[Row]:
+def planned_rows(plan: RescuePlan, last_known_guests: Sequence[LastGuest]) -> list[Row]:
     """In the order of the plan. Guests that have left without provd follow, since it may not know them."""
     guests = {one.vmid: one for one in plan.guests}
-    moved = {one.vmid: one for one in residents if one.moved_to}
+    moved = {one.vmid: one for one in last_known_guests if one.moved_to}
     rows = [
         _from_plan(one, guests, plan.at, has_moved=one.vmid in moved)
         for one in sorted(plan.guests, key=lambda it: it.verdict is Verdict.DONE)

@@ -27,7 +27,7 @@ from provd.provisioning.manual_install import checks, installer_choices, steps
 from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.system import InstalledSystem, read_system
 from provd.provisioning.manual_install.target import ManualInstallReader
-from provd.provisioning.preflight.address_conflicts import Occupant
+from provd.provisioning.preflight.address_conflicts import AddressConflict
 from provd.provisioning.preflight.facts import Restoration
 from provd.provisioning.preflight.run import run_checks
 from provd.proxmox.read.machine import Machine
@@ -153,7 +153,12 @@ def test_port_22_has_to_be_open_if_the_cluster_uses_it(usual, ports, refused):
 )
 def test_it_can_have_been_installed_with_the_address_of_another_machine(who, refused):
     assert (
-        bool(blockers(target(), evolve(GOOD, occupants=(Occupant(ip_address("10.0.0.3"), who),)))) is refused
+        bool(
+            blockers(
+                target(), evolve(GOOD, address_conflicts=(AddressConflict(ip_address("10.0.0.3"), who),))
+            )
+        )
+        is refused
     )
 
 

@@ -56,13 +56,13 @@ async def test_the_record_a_node_or_provd_itself_finds_the_other_machine(
         proxmox=SimpleNamespace(api_port=8006),
     )
     admin, arp = SimpleNamespace(servers=SERVERS, run=node.run), {ip_address("198.51.100.7"): OTHER}
-    found = await address_conflicts.Occupants(config, admin, arp.get).find(
+    found = await address_conflicts.AddressConflicts(config, admin, arp.get).find(
         ip_address(address), {OWN}, ask_node=True
     )
     if expected is None:
         assert found is None
     else:
-        check = address_in_use(evolve(GOOD, occupants=(found,)))
+        check = address_in_use(evolve(GOOD, address_conflicts=(found,)))
         assert (check.result, check.final, expected[2] in check.message) == (*expected[:2], True)
 
 

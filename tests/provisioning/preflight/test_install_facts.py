@@ -8,7 +8,7 @@ from attrs import evolve
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile
 from provd.host_os.restore.nics import Card
-from provd.provisioning.preflight.install_facts import Comeback
+from provd.provisioning.preflight.install_facts import InstallFacts
 from provisioning.preflight.test_checks import (
     BLOCKED,
     GOOD,
@@ -26,7 +26,7 @@ from provisioning.preflight.test_checks import (
     with_network,
 )
 
-READ = Comeback(
+READ = InstallFacts(
     cards=[Card(name="nic0", mac=MAC, new_name="enp2s0")],
     address=STATIC,
     management_ports=frozenset({"vmbr0", "enp2s0"}),
@@ -37,7 +37,7 @@ NAMES = {f"ring{n}": ip_address(f"10.1.0.{n}") for n in (1, 2)}
 
 
 def read(facts=BY_HAND, **changes):
-    return evolve(facts, comeback=evolve(READ, **changes))
+    return evolve(facts, install_facts=evolve(READ, **changes))
 
 
 def managed_by(name):

@@ -24,7 +24,7 @@ from provd.provisioning.preflight.checks import reachability
 from provd.provisioning.preflight.checks.installation import boot_evidence
 from provd.provisioning.preflight.checks.network import kept_address
 from provd.provisioning.preflight.facts import Peer, Restoration
-from provd.provisioning.preflight.install_facts import Comeback
+from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
 from provisioning.preflight.test_checks import GOOD, MAC, STATIC, host, nodes, options, with_network
 
@@ -108,7 +108,7 @@ def test_the_first_boot_gets_the_tag_however_it_is_written(short):
 def test_a_tag_needs_a_static_address():
     facts = facts_of(system(TAGGED[0]), None)
     assert reachability.vlan(facts).final
-    facts = evolve(facts, comeback=Comeback(address=STATIC))
+    facts = evolve(facts, install_facts=InstallFacts(address=STATIC))
     assert (kept_address(facts), reachability.vlan(facts).blocks) == (STATIC, False)
 
 
@@ -167,9 +167,11 @@ def test_saved_settings_do_not_prove_the_tag_of_a_running_node(short):
 
 
 def test_a_failed_read_is_no_evidence_of_network_boot():
-    assert boot_evidence(evolve(GOOD, comeback=Comeback(unread="timeout"))).blocks
+    assert boot_evidence(evolve(GOOD, install_facts=InstallFacts(unread="timeout"))).blocks
     unread = evolve(GOOD, restoration=Restoration(restore=Restore.CLEAN, unread="timeout"))
-    one, two = (evolve(unread, comeback=Comeback(management_ports=frozenset(it))) for it in ("a", "ab"))
+    one, two = (
+        evolve(unread, install_facts=InstallFacts(management_ports=frozenset(it))) for it in ("a", "ab")
+    )
     assert (reachability.vlan(one), boot_evidence(one), boot_evidence(two).blocks) == (None, None, True)
     assert reachability.vlan(evolve(unread, survey=None)).result == "warning"
 
@@ -215,7 +217,9 @@ def test_a_running_node_needs_the_word_about_its_port_and_a_dead_one_a_warning(s
     answered = evolve(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
     assert not boot_evidence(answered).blocks
     assert boot_evidence(
-        evolve(answered, has_network_booted=False, comeback=evolve(facts.comeback, unread="timeout"))
+        evolve(
+            answered, has_network_booted=False, install_facts=evolve(facts.install_facts, unread="timeout")
+        )
     ).blocks
     dead = evolve(facts, survey=None)
     advice = (reachability.vlan(dead) or reachability.bond(dead)).advice

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import trio
 
 from provd.domain.hosts import HostOptions, Mac
-from provd.provisioning.preflight.unknown_systems import Strangers, link_local
+from provd.provisioning.preflight.unknown_systems import UnknownSystems, link_local
 
 MAC = Mac.parse("bc:24:11:0a:0b:0c")
 
@@ -20,7 +20,7 @@ async def test_finds_an_open_api_port_unless_the_address_belongs_to_another_node
     async with listener:
         proxmox = SimpleNamespace(api_port=listener.socket.getsockname()[1])
         config = SimpleNamespace(pxe=SimpleNamespace(enabled=False), proxmox=proxmox)
-        strangers = Strangers(config, lambda _: [IPv4Address("127.0.0.8"), IPv4Address("127.0.0.9")])
+        strangers = UnknownSystems(config, lambda _: [IPv4Address("127.0.0.8"), IPv4Address("127.0.0.9")])
         host = SimpleNamespace(mac=MAC, options=HostOptions())
         assert await strangers.find(host, ()) == "127.0.0.9"
         assert await strangers.find(host, ["127.0.0.9"]) == ""

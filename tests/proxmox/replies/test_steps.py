@@ -18,7 +18,7 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.unpackaged_files import read_stock
 from provd.host_os.restore.kernel import drivers
 from provd.provisioning.hosts.import_nodes import NodeImporter
-from provd.provisioning.preflight.install_facts import ComebackReader
+from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.rebuild.steps import set_up
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import tidy_command
@@ -136,5 +136,5 @@ async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):
 
 async def test_cards_that_cannot_be_read_are_a_fact_for_the_dry_run():
     it = answering(KILLED)
-    it._names, it._samples, it._read_node = AsyncMock(), it.open, partial(ComebackReader._read_node, it)
-    assert "cards could not be read" in (await ComebackReader.read(it, Mock(), Mock(), None, None)).unread
+    it._names, it._samples, it._read_node = AsyncMock(), it.open, partial(InstallFactsReader._read_node, it)
+    assert "cards could not be read" in (await InstallFactsReader.read(it, Mock(), Mock(), None, None)).unread

@@ -17,7 +17,7 @@ from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
 from provd.domain.guests.infrastructure_guests import Correction, Role, Servers
 from provd.domain.recovery.move import Move
 from provd.provisioning.preflight.facts import Restoration
-from provd.provisioning.preflight.install_facts import Comeback
+from provd.provisioning.preflight.install_facts import InstallFacts
 from provd.provisioning.preflight.run import run_checks
 from provd.recovery.move.checks import run_move_checks
 from provd.recovery.replace.checks import data_disks
@@ -26,7 +26,9 @@ from provisioning.preflight.test_checks import GOOD, NOW, STATIC, lab, nodes, se
 from recovery.replace.test_checks import SYSTEM, dead
 
 read = test_data_locations.read
-ALONE = evolve(lab(1, nodes=nodes(3)[2:]), sit_out=FinalBackupPlan(), comeback=Comeback(address=STATIC))
+ALONE = evolve(
+    lab(1, nodes=nodes(3)[2:]), sit_out=FinalBackupPlan(), install_facts=InstallFacts(address=STATIC)
+)
 
 
 def rebuild(facts):

@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve
 
 from provd.domain.checks import impossible
-from provd.domain.guests.last_guests import Resident
+from provd.domain.guests.last_guests import LastGuest
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.recovery.rescue import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
@@ -21,7 +21,7 @@ from web.page_lab import EVIL, Page, get, host_in, html, snapshot_of
 from web.recovery.made_up import AT, homelab
 from web.stored_cluster import open_cluster, see
 
-GUESTS = tuple(Resident(vmid=one.vmid, name=one.name) for one in homelab()[2].scenarios[0].guests)
+GUESTS = tuple(LastGuest(vmid=one.vmid, name=one.name) for one in homelab()[2].scenarios[0].guests)
 
 
 async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUESTS, **more):
@@ -41,7 +41,7 @@ async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUES
 
 
 async def test_the_guests_are_listed_without_asking_a_node(parts):
-    page = await show(parts, guests=(Resident(vmid=99, name=EVIL), *GUESTS))
+    page = await show(parts, guests=(LastGuest(vmid=99, name=EVIL), *GUESTS))
     assert page.all("data-guest") == ["110", "111", "112", "113", "114", "99"]
     for text in (
         "6 guests are down. Check its power and cable first.",
@@ -116,7 +116,7 @@ PLAN = RescuePlan(
 
 
 def test_the_action_of_a_row_brings_its_servers_along():
-    server, _, client, by_ha, gone = planned_rows(PLAN, [Resident(vmid=5, moved_to="pve2", runs_there=True)])
+    server, _, client, by_ha, gone = planned_rows(PLAN, [LastGuest(vmid=5, moved_to="pve2", runs_there=True)])
     assert (server.source, server.warning) == ("Backup on nas, 9 h old", "Comes without mp0.")
     assert (server.action, client.action, by_ha.action) == ("Restore on pve1…", "Start on pve1…", "")
     assert (set(server.targets), set(client.targets)) == ({3}, {1, 2, 3})

@@ -21,11 +21,11 @@ from provd.baremetal.pxe.tftp.poller import Poller
 from provd.baremetal.pxe.tftp.socket import segment
 from provd.domain.text.untrusted_json import one_line
 
-FIRST_PATIENCE = 1.0
+FIRST_TIMEOUT = 1.0
 """Seconds until the first retransmission, before the round-trip time is known (RFC 1123 §4.2.3.2)."""
-LEAST_PATIENCE = 0.2
+SHORTEST_TIMEOUT = 0.2
 """Seconds. Firmware that polls its network card can take tens of milliseconds to reply."""
-LONGEST_PATIENCE = 8.0
+LONGEST_TIMEOUT = 8.0
 """Seconds, unless the client requested more."""
 TRIES = 6
 """Transmissions of a packet before the client counts as gone."""
@@ -120,7 +120,7 @@ class Transfer:
         """Retransmissions of this window after timeouts."""
         self._backoff = 0
         """Exponent of the timeout's backoff. Reset only by an unambiguous round-trip measurement."""
-        self._first_patience = float(terms.timeout or FIRST_PATIENCE)
+        self._first_patience = float(terms.timeout or FIRST_TIMEOUT)
         self._measured = False
         self._round_trip = 0.0
         """Smoothed, as is its deviation (RFC 6298 §2)."""
@@ -136,8 +136,8 @@ class Transfer:
         """When unacknowledged packets count as lost."""
         patience = self._first_patience
         if self._measured:
-            patience = max(LEAST_PATIENCE, self._round_trip + 4 * self._deviation)
-        longest = max(LONGEST_PATIENCE, self._first_patience)
+            patience = max(SHORTEST_TIMEOUT, self._round_trip + 4 * self._deviation)
+        longest = max(LONGEST_TIMEOUT, self._first_patience)
         return self._sent_at + min(longest, patience * (1 << self._backoff))
 
     @property
@@ -167,7 +167,7 @@ class Transfer:
 
     def repeat_first(self, now: float) -> None:
         """The client repeated its request: send the first block again, unless the network duplicated it."""
-        if now - self._sent_at >= LEAST_PATIENCE:
+        if now - self._sent_at >= SHORTEST_TIMEOUT:
             self._repeat(now)
 
     def end(self, outcome: Outcome, reason: str = "") -> None:

@@ -87,12 +87,12 @@ def address(facts: Facts) -> Check:
 
 
 def address_in_use(facts: Facts) -> Check | None:
-    if taken := [one for one in facts.occupants if one.who]:
+    if taken := [one for one in facts.address_conflicts if one.who]:
         message = f"{listed([f'{one.address} is the address of {one.who}' for one in taken])}."
         advice = f"Give {facts.name} another address. If that one has become free, run `provd cluster check`."
         refuse = impossible if any(one.is_certain for one in taken) else blocked
         return refuse("address in use", message, advice=advice)
-    if unseen := [str(one.address) for one in facts.occupants]:
+    if unseen := [str(one.address) for one in facts.address_conflicts]:
         return warning(
             "address in use",
             f"provd could not look whether another machine has {listed(unseen)}.",

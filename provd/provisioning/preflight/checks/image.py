@@ -8,8 +8,8 @@ from provd.provisioning.preflight.facts import ExternalInstaller, Facts
 
 
 def image(facts: Facts) -> Check:
-    if facts.comeback.image_problem:
-        return impossible("image", facts.comeback.image_problem, advice=IMPORT_AGAIN)
+    if facts.install_facts.image_problem:
+        return impossible("image", facts.install_facts.image_problem, advice=IMPORT_AGAIN)
     match facts.image:
         case None:
             missing = impossible(
@@ -47,12 +47,12 @@ def first_use(facts: Facts) -> Check | None:
 
 
 def download(facts: Facts) -> Check | None:
-    error = facts.comeback.download_error
-    if error is None and facts.comeback.unread:
+    error = facts.install_facts.download_error
+    if error is None and facts.install_facts.unread:
         return unknown(
             "download",
             f"provd could not test whether {facts.name} can download the installer.",
-            facts.comeback.unread,
+            facts.install_facts.unread,
             "Check provd's SSH access with `provd cluster check`.",
         )
     if error is None:

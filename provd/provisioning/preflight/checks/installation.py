@@ -81,7 +81,7 @@ def network_boot(facts: Facts) -> Check | None:
 def _boot_doubts(facts: Facts) -> dict[str, str]:
     """Return each reason why the network boot could fail, with its advice."""
     doubts = {}
-    if not facts.has_network_booted and facts.comeback.lacks_boot_entry:
+    if not facts.has_network_booted and facts.install_facts.lacks_boot_entry:
         message = (
             f"{facts.name} has never booted from provd, and shows no UEFI entry for a network boot with "
             f"{facts.host.mac}. It could leave the cluster and then start its old system."
@@ -90,7 +90,7 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
             "Turn network boot on in its firmware, and choose it once in the boot menu: provd then starts "
             "the system on the disk."
         )
-    if not facts.has_network_booted and facts.comeback.unread:
+    if not facts.has_network_booted and facts.install_facts.unread:
         message = f"{facts.name} has never booted from provd, and provd could not read its UEFI entries."
         doubts[message] = "Check again."
     # An earlier network boot proves nothing here: the port often gets its tag or bond after the installation.

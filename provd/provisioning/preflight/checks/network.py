@@ -36,7 +36,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 def nic(facts: Facts) -> Check | None:
     if isinstance(facts.plan, str):
         return None
-    if facts.comeback.unread:
+    if facts.install_facts.unread:
         return _unread("nic", facts)
     wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
     cards, card = _cards(facts), _management_card(facts)
@@ -72,7 +72,7 @@ def profile(facts: Facts) -> Check:
         return ok("network", "The host gets its network files and the names of its network cards back.")
     if interfaces is None:
         return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
-    if facts.comeback.unread:
+    if facts.install_facts.unread:
         return _unread("network", facts)
     used = {name.partition(".")[0] for one in interfaces for name in (one.name, *one.lower)}
     needed = {name for name in used if not is_virtual(name)}
@@ -81,7 +81,7 @@ def profile(facts: Facts) -> Check:
         message = f"The profile needs {listed(sorted(needed))}, which provd has not seen yet."
         return warning("network", message, _reported(facts))
     if missing := sorted(needed - {card.new_name for card in cards or ()}):
-        adopt = f", or run `provd host adopt {facts.name}`" if facts.comeback.cards else ""
+        adopt = f", or run `provd host adopt {facts.name}`" if facts.install_facts.cards else ""
         return (warning if facts.member is None else blocked)(
             "network",
             f"The profile needs {listed(missing)}, which {_lacks(facts)}. The host would get only the "
@@ -94,8 +94,8 @@ def profile(facts: Facts) -> Check:
 
 def _cards(facts: Facts) -> Sequence[Card] | None:
     """Those of the running member, else those of the last hardware report."""
-    if facts.comeback.cards or facts.hardware is None:
-        return facts.comeback.cards or None
+    if facts.install_facts.cards or facts.hardware is None:
+        return facts.install_facts.cards or None
     has_names = facts.profile.network or (not isinstance(facts.plan, str) and facts.plan.management_nic)
     if has_names and not facts.hardware.identity and facts.host.ip is None:
         return None  # An inspection has only the names of the kernel, like eth0.
@@ -109,7 +109,7 @@ def _management_card(facts: Facts) -> Card | None:
 
 
 def _lacks(facts: Facts) -> str:
-    if facts.comeback.cards:
+    if facts.install_facts.cards:
         return "the new system will not have"
     return "the machine did not report at its last installation"
 
@@ -125,7 +125,7 @@ def _unread(name: str, facts: Facts) -> Check:
     return unknown(
         name,
         f"provd could not read the network cards of {facts.name}.",
-        facts.comeback.unread,
+        facts.install_facts.unread,
         "Check provd's SSH access with `provd cluster check`.",
     )
 
@@ -140,7 +140,7 @@ def kept_address(facts: Facts) -> StaticAddress | None:
     """
     if facts.address_choice.sources:
         return facts.address_choice.address
-    address, first = facts.comeback.address, facts.first_network
+    address, first = facts.install_facts.address, facts.first_network
     has_tag = first is not None and first.tag is not None  # The installer's lease is from another VLAN.
     if (
         address is None
@@ -167,7 +167,7 @@ def _installed_ip(facts: Facts) -> IPAddress | None:
 def _has_management_port(facts: Facts) -> bool:
     """Whether the card that the installer uses carries the member's address now."""
     card, present = _management_card(facts), facts.restoration.present
-    if card is not None and (card.new_name or card.name) in facts.comeback.management_ports:
+    if card is not None and (card.new_name or card.name) in facts.install_facts.management_ports:
         return True
     return present is not None and installer_card(facts, present) in old_network.management_ports(present)
 
@@ -214,7 +214,7 @@ def _described(value: StaticAddress | IPAddress) -> str:
 
 def node_address(facts: Facts) -> Check | None:
     """The check `address` for a member whose address is neither configured nor from its last rebuild."""
-    static, wanted = facts.comeback.address, facts.host.options.address
+    static, wanted = facts.install_facts.address, facts.host.options.address
     if facts.member is None:
         return None
     present = static.cidr.ip if static else facts.member.address if facts.member.online else None
@@ -231,7 +231,7 @@ def node_address(facts: Facts) -> Check | None:
         f"{facts.name} has the address {present}, but the new system takes the one that DHCP offers.",
         "provd could not read a static address on it"
         if static is None
-        else f"the installer cannot set it up on {listed(sorted(facts.comeback.management_ports))}",
+        else f"the installer cannot set it up on {listed(sorted(facts.install_facts.management_ports))}",
         "Set the host's option `address`, and name the network card that has it as management_nic in its "
         "server type.",
     )
@@ -244,7 +244,7 @@ def links(facts: Facts) -> Check | None:
     """A member needs one address for each corosync link, from which it reaches the others on that link."""
     if facts.rest is None or not facts.rest.nodes:
         return None
-    names = facts.comeback.names
+    names = facts.install_facts.names
     if isinstance(names, str):
         return unknown(
             "links",
@@ -262,7 +262,7 @@ def links(facts: Facts) -> Check | None:
     chosen = assign(wanted, addresses)
     has = listed([str(one.interface or "one from DHCP") for one in addresses])
     evidence = f"links {', '.join(str(link.number) for link in wanted)}; addresses of the host: {has}"
-    adopt = f", or run `provd host adopt {facts.name}`" if facts.comeback.cards else ""
+    adopt = f", or run `provd host adopt {facts.name}`" if facts.install_facts.cards else ""
     advice = f"Give it an address there with `network` in its profile{adopt}."
     if missing := [str(link) for link in wanted if link.number not in chosen]:
         message = f"{facts.name} will have no address in the network of corosync {' and '.join(missing)}."
@@ -285,7 +285,7 @@ def links(facts: Facts) -> Check | None:
 
 def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
     """The addresses that the new system sets up, and its choices for corosync. Raises `Invalid`."""
-    static = facts.host.options.address or facts.comeback.address
+    static = facts.host.options.address or facts.install_facts.address
     planned, declared = [static.cidr] if static else [], []
     for interface in facts.profile.network or ():
         if isinstance(address := interface.address, IPInterface):

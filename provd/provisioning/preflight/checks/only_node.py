@@ -77,6 +77,6 @@ def way_to_provd(facts: Facts) -> Check | None:
         "`provd manual servers`."
     )
     with suppress(ValueError):
-        if (address := facts.comeback.address) is not None:
+        if (address := facts.install_facts.address) is not None:
             return None if ip_address(own) in address.cidr.network else blocked(name, message, advice=advice)
     return warning(name, message, advice=advice)

@@ -67,7 +67,7 @@ def vlan(facts: Facts) -> Check | None:
 
 
 def _may_have_unread_tag(facts: Facts) -> bool:
-    return facts.is_online and bool(facts.restoration.unread) and not facts.comeback.management_ports
+    return facts.is_online and bool(facts.restoration.unread) and not facts.install_facts.management_ports
 
 
 def _unknown_tag(facts: Facts) -> Check | None:
@@ -126,7 +126,7 @@ def guest_network(facts: Facts) -> Check | None:
 
 def switch_needs(facts: Facts) -> str:
     """What network boot needs of a port that has a tag or belongs to a group. provd cannot see the switch."""
-    way, needs, ports = facts.way_to_switch, [], facts.comeback.management_ports
+    way, needs, ports = facts.way_to_switch, [], facts.install_facts.management_ports
     if facts.restoration.unread and len(ports) > max(len(way), 1):
         return f"{facts.name} only boots from the network if {listed(sorted(ports))} work without a bond."
     if not way or (
@@ -178,7 +178,7 @@ def uplink(facts: Facts) -> Check | None:
 
 def cable(facts: Facts) -> Check | None:
     """A bridge without ports leads only to guests, such as a router that has the network cards."""
-    old, wanted = facts.restoration.newest, facts.host.options.address or facts.comeback.address
+    old, wanted = facts.restoration.newest, facts.host.options.address or facts.install_facts.address
     if old is None or wanted is None or not all(one.is_wireless for one in facts.uplinks):
         return None
     if not any(wanted.cidr.ip in one.network for one in network.addresses(old)):

@@ -28,7 +28,7 @@ def lists(facts: Facts) -> Forecast | None:
 
 def _of_installer(facts: Facts) -> Forecast:
     found, kept = Forecast(), ["the name"]
-    before, after = facts.comeback.address, facts.host.options.address or kept_address(facts)
+    before, after = facts.install_facts.address, facts.host.options.address or kept_address(facts)
     if before is not None and after is not None and before.cidr == after.cidr:
         kept.append(f"the address {after.cidr}")
     elif before is not None:

@@ -31,8 +31,8 @@ FILES = {
 
 def lengthen_timers(monkeypatch: pytest.MonkeyPatch) -> None:
     """The server repeats no packets. On a busy machine, a client here can take longer than a second."""
-    monkeypatch.setattr(transfer, "FIRST_PATIENCE", 2 * TIMEOUT)
-    monkeypatch.setattr(transfer, "LEAST_PATIENCE", 2 * TIMEOUT)
+    monkeypatch.setattr(transfer, "FIRST_TIMEOUT", 2 * TIMEOUT)
+    monkeypatch.setattr(transfer, "SHORTEST_TIMEOUT", 2 * TIMEOUT)
 
 
 @define
