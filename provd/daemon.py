@@ -23,7 +23,7 @@ from provd.baremetal.pxe import boot_servers
 from provd.cluster.guests import temporary_options
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import InUse, Refused
 from provd.host_os.config_backup import spool
 from provd.host_os.config_backup.cleanup import Upkeep, confirmed_time
@@ -36,8 +36,8 @@ from provd.provisioning.rebuild.late_downloads import LateDownloads
 from provd.proxmox.credentials.files import credentials_dir
 from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
-from provd.store.background_jobs.registry import Assignment
-from provd.store.background_jobs.scheduler import run_duties
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
 from provd.store.host_os import config_backup
@@ -59,7 +59,7 @@ from provd.wiring import open_parts
 
 log = logging.getLogger("provd")
 
-PRUNE = Duty(
+PRUNE = BackgroundJob(
     name="history",
     done="cleaned up its database",
     every=timedelta(hours=1),
@@ -128,7 +128,7 @@ async def run_parts(
         fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
         config = evolve(config, certificate_fingerprint=fingerprint)
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
-        add_duties(parts, https_expiry(config))
+        add_background_jobs(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
         running, serving = partial(keep_running, parts.fleet), partial(keep_serving, parts.fleet)
         services.start_soon(running, "the measurement of delays", parts.loop_delay.measure)
@@ -176,7 +176,7 @@ async def run_parts(
 
         watchdog = partial(systemd.feed_watchdog, systemd.watchdog_interval(environ))
         services.start_soon(running, "the watchdog", watchdog)
-        services.start_soon(run_duties, parts.fleet)
+        services.start_soon(run_background_jobs, parts.fleet)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
         services.start_soon(running, "the sign-in link", sign_in)
         services.start_soon(running, "the check of URL and clock", parts.background_checks.watch)
@@ -191,22 +191,22 @@ async def run_parts(
     return changed
 
 
-def add_duties(parts: Parts, https_end: datetime | None) -> None:
+def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
     """Those that no part has added itself."""
     fleet, old_system, connection = parts.fleet, parts.old_system, parts.cluster_connection
     check_certificates = partial(certificates.check, fleet, parts.cluster_monitor, https_end)
-    self_checks.add_duties(fleet)
+    self_checks.add_background_jobs(fleet)
     for one in (
-        Assignment(WATCH),
-        Assignment(pending_updates.ANNOUNCING),
-        Assignment(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
-        Assignment(PRUNE, lambda _: prune(parts), at_start=True),
-        NodeHardware(fleet, connection).assignment,
-        temporary_options.assignment(fleet, old_system.admin),
-        LateDownloads(fleet, old_system.admin, parts.operations).assignment,
-        *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).assignments,
+        ScheduledJob(WATCH),
+        ScheduledJob(pending_updates.ANNOUNCING),
+        ScheduledJob(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
+        ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
+        NodeHardware(fleet, connection).scheduled_job,
+        temporary_options.scheduled_job(fleet, old_system.admin),
+        LateDownloads(fleet, old_system.admin, parts.operations).scheduled_job,
+        *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).scheduled_jobs,
     ):
-        fleet.duties.add(one)
+        fleet.background_jobs.add(one)
 
 
 def on_copies(

@@ -224,8 +224,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         )
         selftest_machines = SelftestMachines(fleet, admin, connection)
         replication = ReplicationGuard(fleet, admin)
-        for assignment in OldVolumeWatch(replication).assignments:
-            fleet.duties.add(assignment)
+        for scheduled_job in OldVolumeWatch(replication).scheduled_jobs:
+            fleet.background_jobs.add(scheduled_job)
         sequencer = Sequencer(
             Services(
                 config=config,

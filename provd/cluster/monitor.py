@@ -13,7 +13,7 @@ from provd.cluster.connect.address import read_fingerprint
 from provd.cluster.health import Access, judge, troubles
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.errors import ClusterFailed, Invalid, SshFailed
@@ -22,8 +22,8 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.qdevice import with_stopped
 from provd.proxmox.ssh.host_keys import NodeKeys
-from provd.store.background_jobs.deferrals import cluster_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import departures
 from provd.store.cluster.nodes import KnownNode
 from provd.store.database import now, timestamp
@@ -51,7 +51,7 @@ SSH_SECONDS = 15.0
 
 UNREACHABLE = "unreachable"
 
-SURVEY = Duty(
+SURVEY = BackgroundJob(
     name="survey",
     done="checked the cluster",
     every=timedelta(seconds=EVERY),
@@ -111,8 +111,10 @@ class ClusterMonitor:
         """When a periodic check has to ask each node again."""
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
-        excuse = partial(cluster_excuse, fleet.store)
-        fleet.duties.add(Assignment(SURVEY, subjects=lambda: [""] if self.can_check else [], excuse=excuse))
+        deferral = partial(cluster_deferral, fleet.store)
+        fleet.background_jobs.add(
+            ScheduledJob(SURVEY, subjects=lambda: [""] if self.can_check else [], deferral=deferral)
+        )
 
     @property
     def can_check(self) -> bool:
@@ -177,7 +179,7 @@ class ClusterMonitor:
         snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
         await self._report(snapshot)
         if self.can_check:
-            await self._fleet.duties.report(SURVEY, error=snapshot.failure)
+            await self._fleet.background_jobs.report(SURVEY, error=snapshot.failure)
         survey = snapshot.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
             guests, at = survey.guests, survey.at

@@ -15,7 +15,7 @@ SMALL_STEP = timedelta(minutes=1)
 
 
 @frozen(kw_only=True)
-class Duty:
+class BackgroundJob:
     """In its texts, `{subject}` stands for the subject."""
 
     name: str
@@ -81,45 +81,47 @@ class Verdict(StrEnum):
 
 
 @frozen(kw_only=True)
-class Standing:
-    duty: Duty
+class JobStatus:
+    job: BackgroundJob
     subject: str
     record: Record
     verdict: Verdict
-    excuse: str = ""
+    deferral: str = ""
 
     @property
     def gap(self) -> str:
-        done = self.duty.done.format(subject=self.subject)
+        done = self.job.done.format(subject=self.subject)
         reason = self.record.error.rstrip(".") or "no attempt has finished"
         return f"provd has not {done} since {self.record.gap_since:%Y-%m-%d %H:%M} UTC: {reason}."
 
 
-def due_in(duty: Duty, record: Record, at: datetime) -> timedelta:
+def due_in(job: BackgroundJob, record: Record, at: datetime) -> timedelta:
     """Zero: it is due. An attempt in the future means that the clock was set back."""
     if record.tried_at is None or record.tried_at > at:
         return timedelta()
-    pause, half = duty.retry if record.failures else duty.every, duty.catch_up / 2
+    pause, half = job.retry if record.failures else job.every, job.catch_up / 2
     if record.late_since is not None and record.late_since <= record.tried_at < record.late_since + half:
         pause = min(pause, half)  # After a long stop, a single failure is no alarm.
     return max(timedelta(), record.tried_at + pause - at)
 
 
-def judge(duty: Duty, subject: str, record: Record, at: datetime, excuse: str = "") -> Standing:
+def job_status(
+    job: BackgroundJob, subject: str, record: Record, at: datetime, deferral: str = ""
+) -> JobStatus:
     """The record in the result takes the place of `record`."""
     record, late_since = _out_of_the_future(record, at), None
-    if excuse:
+    if deferral:
         verdict = Verdict.EXCUSED
         if record.late_since and record.tried_at and record.tried_at >= record.late_since:
             late_since = record.late_since  # It has had its chance, so many short excuses hide nothing.
-    elif record.late_since is None and at - record.gap_since < duty.overdue_after:
+    elif record.late_since is None and at - record.gap_since < job.overdue_after:
         verdict = Verdict.ON_TIME
     else:
         late_since = record.late_since or at
-        verdict = Verdict.OVERDUE if at - late_since >= duty.catch_up else Verdict.CATCHING_UP
+        verdict = Verdict.OVERDUE if at - late_since >= job.catch_up else Verdict.CATCHING_UP
     if late_since != record.late_since:
         record = evolve(record, late_since=late_since)
-    return Standing(duty=duty, subject=subject, record=record, verdict=verdict, excuse=excuse)
+    return JobStatus(job=job, subject=subject, record=record, verdict=verdict, deferral=deferral)
 
 
 def _out_of_the_future(record: Record, at: datetime) -> Record:

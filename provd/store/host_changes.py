@@ -21,7 +21,7 @@ from provd.domain.lifecycle import BOOTS, TRANSITIONS, Boots, Fact, State, advan
 from provd.domain.text.untrusted_json import one_line
 from provd.store import activity, hosts, operations
 from provd.store.admin.authority import Authority
-from provd.store.background_jobs.registry import Roster
+from provd.store.background_jobs.registry import JobRegistry
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now
 from provd.store.deprecated.events import deprecated_row
@@ -95,7 +95,7 @@ class Fleet:
         self.change_signal = change_signal
         self.page_signal = ChangeSignal(change_signal, store.written)
         """Lets open pages refresh. Notify it after a change that is only in memory."""
-        self.duties = Roster(store)
+        self.background_jobs = JobRegistry(store)
         self.authority = Authority()
         """The recovery puts its own here, before anything is served."""
         self.disarmed: set[HostId] = set()

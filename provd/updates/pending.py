@@ -8,7 +8,7 @@ from functools import partial
 import trio
 from attrs import evolve, field, frozen
 
-from provd.domain.background_jobs import Duty, Record
+from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.checks import Check
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
@@ -19,8 +19,8 @@ from provd.host_os.apt.replies import parse_updates
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.store import hosts, operations
-from provd.store.background_jobs.deferrals import member_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import host_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
 from provd.store.host_changes import Fleet
 from provd.store.updates import pending
@@ -35,7 +35,7 @@ AGAIN_AFTER_FAILURE = timedelta(minutes=30)
 AT_ONCE = 4
 BEGIN_SECONDS = 20.0
 
-UPDATES = Duty(
+UPDATES = BackgroundJob(
     name="updates",
     done="learned which updates {subject} needs",
     every=timedelta(hours=6),
@@ -58,13 +58,13 @@ class PendingUpdates:
     _limit: trio.CapacityLimiter = field(init=False, factory=lambda: trio.CapacityLimiter(AT_ONCE))
 
     def __attrs_post_init__(self) -> None:
-        excuse = partial(member_excuse, self.fleet.store)
-        self.fleet.duties.add(
-            Assignment(
+        deferral = partial(host_deferral, self.fleet.store)
+        self.fleet.background_jobs.add(
+            ScheduledJob(
                 UPDATES,
                 self._check,
                 self._subjects,
-                excuse,
+                deferral,
                 self._is_wanted,
                 pause=LOOK_SECONDS,
                 at_once=AT_ONCE,
@@ -89,7 +89,7 @@ class PendingUpdates:
         """Returns the reason if the member does not answer. `refresh`: download the package lists first."""
         found = await self._ask(host, refresh=refresh)
         if refresh:
-            await self.fleet.duties.report(UPDATES, host.hostname, error=_error(found))
+            await self.fleet.background_jobs.report(UPDATES, host.hostname, error=_error(found))
         return found
 
     async def _ask(self, host: Host, *, refresh: bool) -> Updates | str:

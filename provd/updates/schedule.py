@@ -12,7 +12,7 @@ import trio
 from attrs import evolve, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict, ProvdError, StoreUnavailable
 from provd.domain.health import Contact
 from provd.domain.hosts import Host
@@ -33,7 +33,7 @@ from provd.domain.updates.schedule import (
 )
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.store import operations
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
@@ -47,7 +47,7 @@ from provd.updates.start import ClusterUpdateRequest
 LOOK_SECONDS = 60.0
 """The longest sleep, because the clock can be set meanwhile."""
 
-SCHEDULE = Duty(
+SCHEDULE = BackgroundJob(
     name="schedule",
     done="kept the schedule of updates",
     every=timedelta(seconds=LOOK_SECONDS),
@@ -70,7 +70,9 @@ class UpdateScheduler:
 
     def __attrs_post_init__(self) -> None:
         read = self.fleet.store.read_cached
-        self.fleet.duties.add(Assignment(SCHEDULE, subjects=lambda: [""] if read(stored.get) else []))
+        self.fleet.background_jobs.add(
+            ScheduledJob(SCHEDULE, subjects=lambda: [""] if read(stored.get) else [])
+        )
 
     def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
         """The schedule with its next window, which may be open. None: it is off."""
@@ -138,10 +140,10 @@ class UpdateScheduler:
 
     async def _report(self, schedule: Schedule) -> None:
         """A missed window counts until a later one has done its work, or no member needs anything."""
-        at, record, read = self.clock(), self.fleet.duties.record(SCHEDULE), self.fleet.store.read
+        at, record, read = self.clock(), self.fleet.background_jobs.record(SCHEDULE), self.fleet.store.read
         window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
         error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
-        await self.fleet.duties.report(SCHEDULE, error=error, began=at)
+        await self.fleet.background_jobs.report(SCHEDULE, error=error, began=at)
 
     def _are_current(self, window: Opening) -> bool:
         """A node that is off is a concern of its own, and each window names it."""

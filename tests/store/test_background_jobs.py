@@ -9,17 +9,17 @@ import trio
 from attrs import evolve
 
 from duty_clock import clock as clock
-from provd.domain.background_jobs import Duty, Record, Verdict, due_in
+from provd.domain.background_jobs import BackgroundJob, Record, Verdict, due_in
 from provd.domain.errors import StoreUnavailable
 from provd.store.background_jobs import records
-from provd.store.background_jobs.registry import Assignment
-from provd.store.background_jobs.scheduler import run_duties
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import connect, migrate, migrations, now, open_store, timestamp
 from provd.store.host_changes import Fleet
 
 MINUTE, HOUR, DAY = timedelta(minutes=1), timedelta(hours=1), timedelta(days=1)
-DAILY = Duty(name="daily", done="worked", every=DAY, overdue_after=2 * DAY)
+DAILY = BackgroundJob(name="daily", done="worked", every=DAY, overdue_after=2 * DAY)
 
 
 @pytest.fixture
@@ -28,15 +28,15 @@ def store(tmp_path, clock):
         yield store
 
 
-def start(store, duty=DAILY, **more):
+def start(store, job=DAILY, **more):
     fleet = Fleet(store, ChangeSignal())
-    fleet.duties.add(Assignment(duty, **more))
+    fleet.background_jobs.add(ScheduledJob(job, **more))
     return fleet
 
 
 async def verdict(fleet):
-    [one] = fleet.duties.standings()
-    await fleet.duties.save()
+    [one] = fleet.background_jobs.standings()
+    await fleet.background_jobs.save()
     return one.verdict
 
 
@@ -53,7 +53,7 @@ def test_work_is_due_after_its_interval_and_sooner_after_a_failure(ago, failures
 @pytest.mark.parametrize("has_succeeded", [True, False])
 async def test_a_long_stop_gets_one_chance_that_restarts_do_not_renew(store, clock, has_succeeded):
     if has_succeeded:
-        await start(store).duties.report(DAILY)
+        await start(store).background_jobs.report(DAILY)
     assert await verdict(start(store)) is Verdict.ON_TIME
     clock.start += 7 * DAY
     for _ in range(3):
@@ -68,12 +68,12 @@ async def test_a_long_stop_gets_one_chance_that_restarts_do_not_renew(store, clo
 
 async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
     fleet = start(store)
-    await fleet.duties.report(DAILY)
+    await fleet.background_jobs.report(DAILY)
     clock.start += DAY
-    await fleet.duties.report(DAILY, error="no route")
+    await fleet.background_jobs.report(DAILY, error="no route")
     clock.start -= 42 * DAY
     assert await verdict(fleet) is Verdict.ON_TIME
-    assert not due_in(DAILY, fleet.duties.record(DAILY), now())
+    assert not due_in(DAILY, fleet.background_jobs.record(DAILY), now())
     clock.start += DAY
     assert await verdict(fleet) is Verdict.CATCHING_UP
 
@@ -81,14 +81,14 @@ async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
 async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, clock, nursery):
     async def work(_):
         clock.start -= 300 * DAY
-        fleet.duties.standings()
+        fleet.background_jobs.standings()
         return "no route"
 
     fleet = start(store, work=work, at_start=True)
-    await fleet.duties.report(DAILY)
-    nursery.start_soon(run_duties, fleet)
+    await fleet.background_jobs.report(DAILY)
+    nursery.start_soon(run_background_jobs, fleet)
     await clock.run(MINUTE / 2)
-    assert (await verdict(fleet), fleet.duties.record(DAILY).failures) == (Verdict.ON_TIME, 1)
+    assert (await verdict(fleet), fleet.background_jobs.record(DAILY).failures) == (Verdict.ON_TIME, 1)
 
 
 async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
@@ -96,10 +96,10 @@ async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
     clock.start += 7 * DAY
     await verdict(start(store))
     for expected in (Verdict.CATCHING_UP, Verdict.OVERDUE):
-        assert await verdict(start(store, excuse=lambda _: "it is off")) is Verdict.EXCUSED
+        assert await verdict(start(store, deferral=lambda _: "it is off")) is Verdict.EXCUSED
         clock.start += DAY
         assert await verdict(start(store)) is expected
-        await start(store).duties.report(DAILY, error="no route")
+        await start(store).background_jobs.report(DAILY, error="no route")
 
 
 async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_forgotten(
@@ -114,11 +114,14 @@ async def test_a_subject_that_hangs_delays_only_itself_and_one_that_is_gone_is_f
                 await released.wait()
 
     fleet = start(store, work=work, subjects=lambda: subjects, at_once=1)
-    nursery.start_soon(run_duties, fleet)
+    nursery.start_soon(run_background_jobs, fleet)
     try:
         await clock.run(60 * HOUR, 120)
         assert sorted(tried) == ["nas", "pve1", "pve1", "pve1"]
-        assert [one.verdict for one in fleet.duties.standings()] == [Verdict.OVERDUE, Verdict.ON_TIME]
+        assert [one.verdict for one in fleet.background_jobs.standings()] == [
+            Verdict.OVERDUE,
+            Verdict.ON_TIME,
+        ]
         subjects.remove("nas")
         await clock.run(HOUR, 2)
         assert list(store.read(records.everything)) == [("daily", "pve1")]
@@ -131,11 +134,11 @@ async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
 ):
     often, saved = evolve(DAILY, every=MINUTE, overdue_after=5 * MINUTE), set()
     fleet = start(store, often)
-    await fleet.duties.report(often)
-    nursery.start_soon(run_duties, fleet)
+    await fleet.background_jobs.report(often)
+    nursery.start_soon(run_background_jobs, fleet)
     for _ in range(90):
         await clock.run(MINUTE)
-        await fleet.duties.report(often)
+        await fleet.background_jobs.report(often)
         saved.add(store.read(records.everything)["daily", ""])
     assert len(saved) == 2
 
@@ -145,10 +148,10 @@ async def test_frequent_work_is_saved_hourly_and_also_counts_without_a_database(
     with monkeypatch.context() as patch:
         patch.setattr(store, "write", refuse)
         await clock.run(DAY)
-        await fleet.duties.report(often)
+        await fleet.background_jobs.report(often)
         assert await verdict(fleet) is Verdict.ON_TIME
     await clock.run(MINUTE)
-    assert store.read(records.everything)["daily", ""] == fleet.duties.record(often)
+    assert store.read(records.everything)["daily", ""] == fleet.background_jobs.record(often)
 
 
 @pytest.mark.parametrize(

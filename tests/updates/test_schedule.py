@@ -223,7 +223,7 @@ async def test_a_clock_that_goes_wrong_during_a_run_starts_no_further_node(lab, 
 @pytest.mark.parametrize("cause", ["provd was off", "a check blocks"])
 async def test_a_missed_window_is_overdue_until_it_is_made_up_for(lab, autojump_clock, cause, remedy):
     def gap():
-        return lab.now() - lab.fleet.duties.record(schedule.SCHEDULE).gap_since
+        return lab.now() - lab.fleet.background_jobs.record(schedule.SCHEDULE).gap_since
 
     await lab.run_until(HOUR)
     if cause == "provd was off":
@@ -245,7 +245,7 @@ async def test_a_spare_that_is_off_does_not_make_the_schedule_overdue(lab, autoj
     await lab.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.run_until(8 * HOUR)
     assert "pve1" in lab.notified[-1]
-    assert lab.fleet.duties.record(schedule.SCHEDULE).error == ""
+    assert lab.fleet.background_jobs.record(schedule.SCHEDULE).error == ""
 
 
 @pytest.fixture

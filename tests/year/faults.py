@@ -22,9 +22,9 @@ COMMANDS = {
 
 
 @asynccontextmanager
-async def troubled_duty(duty, how, home, node):
-    node.troubles[COMMANDS[duty]] = how
-    yield Gap(duty, node.name)
+async def troubled_duty(job, how, home, node):
+    node.troubles[COMMANDS[job]] = how
+    yield Gap(job, node.name)
     node.troubles.clear()
 
 
@@ -79,6 +79,6 @@ async def working_nas(home):
 
 
 OF_NODES = {one.__name__: one for one in (unfinished_step, dead_node, failing_repository)} | {
-    f"{duty}_{how}": partial(troubled_duty, duty, how) for duty in COMMANDS for how in ("hangs", "fails")
+    f"{job}_{how}": partial(troubled_duty, job, how) for job in COMMANDS for how in ("hangs", "fails")
 }
 OF_THE_NAS = (hanging_nas, unmounted_nas, working_nas)

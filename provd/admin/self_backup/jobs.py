@@ -4,9 +4,9 @@ from datetime import timedelta
 
 from attrs import evolve
 
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 
-COPIES = Duty(
+COPIES = BackgroundJob(
     name="copies",
     done="saved a copy of itself on the nodes",
     every=timedelta(days=1),

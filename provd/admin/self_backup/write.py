@@ -31,7 +31,7 @@ from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_guests
 from provd.store.admin import self_backup
 from provd.store.admin.self_backup import Kind, Place, State
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
@@ -77,22 +77,22 @@ class Copies:
     """The mark, and the nodes that were online, at the last attempt."""
 
     def __attrs_post_init__(self) -> None:
-        assign = partial(Assignment, pause=PAUSE_SECONDS, at_start=True)
-        self.fleet.duties.add(
+        assign = partial(ScheduledJob, pause=PAUSE_SECONDS, at_start=True)
+        self.fleet.background_jobs.add(
             assign(
                 COPIES,
                 self._serve_nodes,
                 subjects=lambda: [""] if self.key and (self.members or self.state.directory) else [],
-                excuse=self._excuse,
+                deferral=self._deferral,
                 is_wanted=self._is_wanted,
             )
         )
-        self.fleet.duties.add(
+        self.fleet.background_jobs.add(
             assign(
                 COPY_DIRECTORY,
                 partial(self._serve_directory, seconds=directory.SECONDS),
                 subjects=lambda: [self.state.directory] if self.key and self.state.directory else [],
-                excuse=self._excuse,
+                deferral=self._deferral,
                 is_wanted=lambda _path, _record: self._latest not in (None, self._offered),
             )
         )
@@ -293,11 +293,11 @@ class Copies:
                 if self._refusal():
                     return
                 self._offered = self._latest
-                await self.fleet.duties.report(COPIES, error=error)
+                await self.fleet.background_jobs.report(COPIES, error=error)
                 if path := self.state.directory:
                     waiting.relative_deadline = directory_seconds
                     error = await self._serve_directory(path, seconds=directory.FIRST_SECONDS)
-                    await self.fleet.duties.report(COPY_DIRECTORY, path, error=error)
+                    await self.fleet.background_jobs.report(COPY_DIRECTORY, path, error=error)
             except trio.Cancelled:
                 self._tried = self._offered = None  # The duties finish it.
                 self.fleet.change_signal.notify()
@@ -310,7 +310,7 @@ class Copies:
             return f"{outdated_message(self.state)}. {OUTDATED_ADVICE}"
         return "copies are off" if self.key is None else ""
 
-    def _excuse(self, _subject: str) -> str:
+    def _deferral(self, _subject: str) -> str:
         return self._refusal() or ("" if self._online or self.state.directory else "no node is online")
 
     def _is_wanted(self, _subject: str, record: Record) -> bool:

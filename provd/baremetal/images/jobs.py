@@ -24,10 +24,10 @@ from provd.baremetal.images.tools import Tool
 from provd.baremetal.images.uploads import Upload, Uploads
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
 from provd.store.background import contained, keep_running
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 from provd.store.images import Image
@@ -37,7 +37,7 @@ log = logging.getLogger("provd.images")
 KEPT = 20
 """Finished jobs to keep in the list."""
 MOST = 16
-CLEAN_UP = Duty(
+CLEAN_UP = BackgroundJob(
     name="images",
     done="cleaned up its image directory",
     every=timedelta(days=1),
@@ -315,7 +315,7 @@ async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJo
             keep_running, fleet, "the search for missing drivers", partial(_add_drivers, library)
         )
         # The start has just cleaned up, and the first import should not have to wait.
-        fleet.duties.add(Assignment(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600))
+        fleet.background_jobs.add(ScheduledJob(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600))
         yield jobs
         nursery.cancel_scope.cancel(reason="provd stops")
 

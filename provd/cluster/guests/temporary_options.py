@@ -8,7 +8,7 @@ import trio
 from provd.cluster.final_backup.commands import read_left_options
 from provd.cluster.guests import move_config
 from provd.domain.activity import Event, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.temporary_options import UNRECORDED, TemporaryOption
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
@@ -16,13 +16,13 @@ from provd.domain.text.wording import listed
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 from provd.proxmox.read import guests as remains
-from provd.store.background_jobs.deferrals import cluster_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import temporary_options
 from provd.store.host_changes import Fleet
 
 UNDO_SECONDS = 60.0
-UNDO = Duty(
+UNDO = BackgroundJob(
     name="temporary_options",
     done="undone its temporary change of guest {subject}",
     every=timedelta(minutes=1),
@@ -78,7 +78,7 @@ async def _undo_in(
     return lines
 
 
-def assignment(fleet: Fleet, admin: ClusterAdmin) -> Assignment:
+def scheduled_job(fleet: Fleet, admin: ClusterAdmin) -> ScheduledJob:
     """Return the background job for the options that an operation has left."""
 
     async def work(guest: str) -> None:
@@ -88,9 +88,9 @@ def assignment(fleet: Fleet, admin: ClusterAdmin) -> Assignment:
     def guests() -> list[str]:
         return list(map(str, fleet.store.read_cached(temporary_options.by_guest)))
 
-    def excuse(guest: str) -> str:
+    def deferral(guest: str) -> str:
         if fleet.store.read(lambda db: temporary_options.is_in_use(db, int(guest))):
             return "an operation runs on its node"
-        return cluster_excuse(fleet.store, guest)
+        return cluster_deferral(fleet.store, guest)
 
-    return Assignment(UNDO, work, guests, excuse, pause=5)
+    return ScheduledJob(UNDO, work, guests, deferral, pause=5)

@@ -8,13 +8,13 @@ from attrs import define, field
 
 from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.old_volumes.records import unprotected
-from provd.domain.background_jobs import Duty, Record
+from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.proxmox.read.probe import ClusterView
 from provd.store import operations
-from provd.store.background_jobs.deferrals import cluster_excuse, member_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral, host_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import paused_replication
 from provd.store.database import Store
 from provd.store.monitoring import node_readings
@@ -22,7 +22,7 @@ from provd.store.monitoring import node_readings
 COPY_SECONDS = 20.0
 
 _ON_THE_CLUSTER = partial(
-    Duty,
+    BackgroundJob,
     advice="Make sure that provd can log in to the nodes, and that their storages work.",
     label="Check the cluster",
     command="provd cluster check",
@@ -59,11 +59,13 @@ class OldVolumeWatch:
     """For each guest, the online nodes and its paused jobs at the last attempt."""
 
     @property
-    def assignments(self) -> list[Assignment]:
-        no_cluster = partial(cluster_excuse, self._store)
+    def scheduled_jobs(self) -> list[ScheduledJob]:
+        no_cluster = partial(cluster_deferral, self._store)
         return [
-            Assignment(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
-            Assignment(VOLUMES, self._protect, self._guests, self._excuse, self._is_due, pause=5, at_once=1),
+            ScheduledJob(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
+            ScheduledJob(
+                VOLUMES, self._protect, self._guests, self._deferral, self._is_due, pause=5, at_once=1
+            ),
         ]
 
     @property
@@ -111,7 +113,7 @@ class OldVolumeWatch:
         self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
         return guests
 
-    def _excuse(self, guest: str) -> str:
+    def _deferral(self, guest: str) -> str:
         """An operation can still need a replica under its name."""
         nodes = self._store.read_cached(unprotected).get(int(guest), set())
         paused = self.guard.admin.paused_replication.get(int(guest))
@@ -119,7 +121,7 @@ class OldVolumeWatch:
         if any(operation.hostname in ends for operation in self._store.read_cached(operations.active)):
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
-        is_offline = nodes and all(member_excuse(self._store, node) for node in nodes)
+        is_offline = nodes and all(host_deferral(self._store, node) for node in nodes)
         return "its volumes are on nodes that are not online" if is_offline else ""
 
     def _is_due(self, guest: str, _record: Record) -> bool:

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from attrs import field, frozen
 
 from provd.domain.activity import Event
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.operations import Operation
 from provd.domain.provisioning.restore import Restore
@@ -15,7 +15,7 @@ ARCHIVE_LIVES = timedelta(days=30)
 OUTDATED_AFTER = timedelta(days=3)
 """A replacement warns of settings that provd has not confirmed for so long."""
 
-SAVING = Duty(
+SAVING = BackgroundJob(
     name="snapshots",
     done="saved the settings of {subject}",
     every=timedelta(days=1),

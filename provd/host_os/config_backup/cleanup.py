@@ -5,14 +5,14 @@ from datetime import datetime, timedelta
 
 from attrs import field, frozen
 
-from provd.domain.background_jobs import Duty, Record
+from provd.domain.background_jobs import BackgroundJob, Record
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.stored_files import SnapshotFiles
 from provd.store import hosts, operations
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
 
-CLEAN = Duty(
+CLEAN = BackgroundJob(
     name="saved_files",
     done="deleted the saved files that it no longer needs",
     every=timedelta(hours=1),
@@ -20,7 +20,7 @@ CLEAN = Duty(
     deadline=timedelta(hours=1),
     overdue_after=timedelta(days=1),
 )
-VERIFY = Duty(
+VERIFY = BackgroundJob(
     name="verification",
     done="checked its saved settings for damage",
     every=timedelta(days=1),
@@ -39,10 +39,10 @@ class Upkeep:
     _seen: set[tuple[str, int]] = field(init=False, factory=set)
 
     @property
-    def assignments(self) -> list[Assignment]:
+    def scheduled_jobs(self) -> list[ScheduledJob]:
         return [
-            Assignment(CLEAN, self._clean, is_wanted=self._is_one_gone, pause=LOOK_SECONDS, at_start=True),
-            Assignment(VERIFY, self._verify, at_start=True),
+            ScheduledJob(CLEAN, self._clean, is_wanted=self._is_one_gone, pause=LOOK_SECONDS, at_start=True),
+            ScheduledJob(VERIFY, self._verify, at_start=True),
         ]
 
     async def _clean(self, _: str) -> None:

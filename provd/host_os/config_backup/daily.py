@@ -39,8 +39,8 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.read.machine import describe_command, parse_machine
 from provd.proxmox.read.risks import parse_risks, risks_command
 from provd.store import hosts, operations, unfinished_steps
-from provd.store.background_jobs.deferrals import member_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import host_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.host_os import config_backup
@@ -56,12 +56,12 @@ class RegularSnapshots:
 
     def __attrs_post_init__(self) -> None:
         # One host at a time, to spare memory and disk.
-        self.fleet.duties.add(
-            Assignment(
+        self.fleet.background_jobs.add(
+            ScheduledJob(
                 SAVING,
                 lambda name: self._save(self._host(name)),
                 self._subjects,
-                self._excuse,
+                self._deferral,
                 self._is_wanted,
                 at_once=1,
             )
@@ -79,13 +79,15 @@ class RegularSnapshots:
         Raises `Conflict` if there is an obstacle.
         """
         host, began = self.fleet.host(host_id), now()
-        await self.fleet.duties.report(SAVING, host.hostname, error=await self._save(host), began=began)
+        await self.fleet.background_jobs.report(
+            SAVING, host.hostname, error=await self._save(host), began=began
+        )
 
     async def catch_up(self, host: Host) -> None:
         """Take the first snapshot, or the one after an operation, without delay. It repeats no failure."""
         name = host.hostname
-        record = self.fleet.duties.record(SAVING, name) or Record(owed_since=now())
-        if not record.failures and not self._excuse(name) and self._is_wanted(name, record):
+        record = self.fleet.background_jobs.record(SAVING, name) or Record(owed_since=now())
+        if not record.failures and not self._deferral(name) and self._is_wanted(name, record):
             with suppress(Conflict):
                 await self.take(host.id)
 
@@ -153,18 +155,20 @@ class RegularSnapshots:
         listed = self.fleet.store.read_cached(node_readings.everyone)
         names = (one.hostname for one in self.fleet.store.read_cached(hosts.everyone))
         return [
-            name for name in names if name in listed or self.fleet.duties.record(SAVING, name) is not None
+            name
+            for name in names
+            if name in listed or self.fleet.background_jobs.record(SAVING, name) is not None
         ]
 
-    def _excuse(self, name: str) -> str:
-        record = self.fleet.duties.record(SAVING, name)
+    def _deferral(self, name: str) -> str:
+        record = self.fleet.background_jobs.record(SAVING, name)
         if not self.is_on:
             return "proxmox.snapshots is off"
         if not self.access.joins(self._host(name)):
             return "it is not in a cluster"
         if self.access.credentials.key is None and not (record and record.succeeded_at):
             return "provd was given no SSH key"
-        return member_excuse(self.fleet.store, name)
+        return host_deferral(self.fleet.store, name)
 
     def _is_wanted(self, name: str, record: Record) -> bool:
         ended, lacks_whole = self.fleet.store.read_cached(_occasions, self._host(name).id)

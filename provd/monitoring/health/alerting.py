@@ -15,13 +15,13 @@ from attrs import evolve
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.alarms import Acceptance, Alarm
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict, NotFound, StoreUnavailable
 from provd.domain.health import AT_WORK, Contact
 from provd.monitoring.health.alerts import Concern, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.store import hosts
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import notifications
@@ -34,7 +34,7 @@ START_SECONDS = 300.0
 LONGEST_WAIT = timedelta(days=1)
 """A restart begins each grace anew, unless the concern has already waited this long."""
 
-JUDGE = Duty(
+JUDGE = BackgroundJob(
     name="judge",
     done="looked for problems to notify",
     every=timedelta(seconds=EVERY),
@@ -65,7 +65,7 @@ class Judge:
         self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
         self._started = trio.current_time()
         self._lock = trio.Lock()
-        fleet.duties.add(Assignment(JUDGE))
+        fleet.background_jobs.add(ScheduledJob(JUDGE))
 
     async def serve(self, find: Callable[[], Sequence[Finding]]) -> None:
         while True:
@@ -98,7 +98,7 @@ class Judge:
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
             await self._keep_waiting()
-        await self._fleet.duties.report(JUDGE)
+        await self._fleet.background_jobs.report(JUDGE)
 
     async def _keep_waiting(self) -> None:
         """After a start, a concern can be missing only because provd has not looked yet."""

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from attrs import evolve
 
 from provd.domain.activity import Event
-from provd.domain.background_jobs import Duty, Standing, Verdict
+from provd.domain.background_jobs import BackgroundJob, JobStatus, Verdict
 from provd.domain.checks import Check, blocked
 from provd.domain.health import Status
 from provd.domain.hosts import Host
@@ -22,27 +22,27 @@ LONG_COVERED = timedelta(days=1)
 """If work has been late for so long without an alarm, another concern has named the cause."""
 
 
-def of_duties(
-    standings: Collection[Standing], hosts: Collection[Host], others: Collection[Finding]
+def of_background_jobs(
+    standings: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
     """Only a success ends such a concern. `others` may already name the cause."""
     known = {key for one in others if isinstance(one, Concern) for key in _explained_by(one)}
-    known |= {(one.duty.name, one.subject) for one in standings if one.verdict is Verdict.OVERDUE}
+    known |= {(one.job.name, one.subject) for one in standings if one.verdict is Verdict.OVERDUE}
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
     behind = [one for one in standings if one.verdict is not Verdict.ON_TIME]
     for one in sorted(behind, key=lambda one: one.record.late_since or one.record.gap_since):
-        duty, error = one.duty, (one.subject, one.record.error)
-        causes = duty.covered_by if duty.is_vital else (*duty.covered_by, *COMMON_CAUSES)
+        job, error = one.job, (one.subject, one.record.error)
+        causes = job.covered_by if job.is_vital else (*job.covered_by, *COMMON_CAUSES)
         is_covered = any(
             (name.format(subject=one.subject), subject) in known
             for name in causes
             for subject in ("", one.subject)
         )
         # A node that refuses SSH fails several duties alike. Programs may wait for an event of its own.
-        is_repeated = duty.of_nodes and error in errors and duty.event is Event.CONCERN_BEGAN
+        is_repeated = job.of_nodes and error in errors and job.event is Event.CONCERN_BEGAN
         if one.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
-            yield Unseen(name=duty.name, subject=one.subject)
+            yield Unseen(name=job.name, subject=one.subject)
             continue
         if one.record.error:
             errors.add(error)
@@ -96,37 +96,37 @@ def _explained_by(concern: Concern) -> list[tuple[str, str]]:
     return [*((one, "") for one in ids), *((concern.name, one) for one in (concern.subject, *concern.facts))]
 
 
-def vital_check(standing: Standing) -> Check:
-    return blocked(standing.duty.name, standing.gap, advice=_advice(standing.duty))
+def vital_check(standing: JobStatus) -> Check:
+    return blocked(standing.job.name, standing.gap, advice=_advice(standing.job))
 
 
-def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
-    duty, subject = standing.duty, standing.subject
-    host = hosts.get(subject) if duty.of_nodes else None
+def _concern(standing: JobStatus, hosts: Mapping[str, Host]) -> Concern:
+    job, subject = standing.job, standing.subject
+    host = hosts.get(subject) if job.of_nodes else None
     page = f"/hosts/{host.id}" if host is not None else "/cluster"
     action = Action(
-        label=duty.label,
-        href=page + duty.href if duty.href.startswith("#") else duty.href,
-        command=duty.command.format(subject=subject),
-        advice=_advice(duty, subject),
+        label=job.label,
+        href=page + job.href if job.href.startswith("#") else job.href,
+        command=job.command.format(subject=subject),
+        advice=_advice(job, subject),
     )
     concern = Concern(
-        name=duty.name,
+        name=job.name,
         subject=subject,
         message=standing.gap,
         action=action,
         host=host,
-        is_urgent=duty.is_vital,
-        check=vital_check(standing) if duty.is_vital else None,
-        can_accept=duty.can_accept,
-        event=duty.event,
+        is_urgent=job.is_vital,
+        check=vital_check(standing) if job.is_vital else None,
+        can_accept=job.can_accept,
+        event=job.event,
     )
     late_since, tried_at = standing.record.late_since, standing.record.tried_at
     if late_since is not None and tried_at is not None and tried_at - late_since >= LONG_COVERED:
         # That concern has ended, or a short outage hides it. The next attempt decides.
-        return evolve(concern, grace=concern.grace + duty.retry + duty.deadline)
+        return evolve(concern, grace=concern.grace + job.retry + job.deadline)
     return concern
 
 
-def _advice(duty: Duty, subject: str = "") -> str:
-    return duty.advice.format(subject=subject, log=log_command())
+def _advice(job: BackgroundJob, subject: str = "") -> str:
+    return job.advice.format(subject=subject, log=log_command())

@@ -5,12 +5,12 @@ from functools import partial
 
 import trio
 
-from provd.domain.background_jobs import Duty
-from provd.store.background_jobs.registry import Assignment
+from provd.domain.background_jobs import BackgroundJob
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 
-THREADS = Duty(
+THREADS = BackgroundJob(
     name="threads",
     done="had a free thread for SSH and notifications",
     every=timedelta(minutes=2),
@@ -20,7 +20,7 @@ THREADS = Duty(
     is_vital=True,
     advice="Look for a disk or a mount that hangs on its machine, and restart provd.",
 )
-TASKS = Duty(
+TASKS = BackgroundJob(
     name="tasks",
     done="run all its background tasks without errors",
     every=timedelta(minutes=10),
@@ -29,9 +29,9 @@ TASKS = Duty(
 )
 
 
-def add_duties(fleet: Fleet) -> None:
-    fleet.duties.add(Assignment(THREADS, _use_thread))
-    fleet.duties.add(Assignment(TASKS, partial(_failing_tasks, fleet)))
+def add_background_jobs(fleet: Fleet) -> None:
+    fleet.background_jobs.add(ScheduledJob(THREADS, _use_thread))
+    fleet.background_jobs.add(ScheduledJob(TASKS, partial(_failing_tasks, fleet)))
 
 
 async def _use_thread(_: str) -> None:

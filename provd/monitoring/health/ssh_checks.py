@@ -7,14 +7,14 @@ from functools import partial
 import trio
 from attrs import define, evolve, field
 
-from provd.domain.background_jobs import Duty, Record
+from provd.domain.background_jobs import BackgroundJob, Record
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.health import Reading
 from provd.monitoring.health import boot_disks, pools, qdevice
 from provd.monitoring.health.alerts import CHECK_CLUSTER
 from provd.proxmox.admin import ClusterAdmin
-from provd.store.background_jobs.deferrals import node_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import node_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 
@@ -23,7 +23,7 @@ PAUSE_SECONDS = 20.0
 """A new node is read within this time."""
 AT_ONCE = 4
 
-POOLS = Duty(
+POOLS = BackgroundJob(
     name="pools",
     done="read the pools of {subject}",
     every=timedelta(minutes=10),
@@ -61,20 +61,24 @@ class NodeVisits:
     """The vote of another node has changed since these were read, so theirs has probably changed too."""
 
     def __attrs_post_init__(self) -> None:
-        add, excuse = self.fleet.duties.add, partial(node_excuse, self.fleet.store)
-        add(Assignment(POOLS, self._read_pools, self._nodes, excuse, self._wants_pools, pause=PAUSE_SECONDS))
-        add(Assignment(BOOT_CHECK, self._read_boot, self._with_pools, self._boot_excuse, self._wants_boot))
+        add, deferral = self.fleet.background_jobs.add, partial(node_deferral, self.fleet.store)
+        add(
+            ScheduledJob(
+                POOLS, self._read_pools, self._nodes, deferral, self._wants_pools, pause=PAUSE_SECONDS
+            )
+        )
+        add(ScheduledJob(BOOT_CHECK, self._read_boot, self._with_pools, self._boot_excuse, self._wants_boot))
 
     async def read_all(self) -> None:
         """Of the online nodes on which no operation runs."""
-        limit, duties = trio.CapacityLimiter(AT_ONCE), self.fleet.duties
+        limit, background_jobs = trio.CapacityLimiter(AT_ONCE), self.fleet.background_jobs
 
         async def read(name: str) -> None:
             async with limit:
-                if not node_excuse(self.fleet.store, name):
-                    await duties.report(POOLS, name, error=await self._read_pools(name))
+                if not node_deferral(self.fleet.store, name):
+                    await background_jobs.report(POOLS, name, error=await self._read_pools(name))
                 if name in self._with_pools() and not self._boot_excuse(name):
-                    await duties.report(BOOT_CHECK, name, error=await self._read_boot(name))
+                    await background_jobs.report(BOOT_CHECK, name, error=await self._read_boot(name))
 
         async with trio.open_nursery() as nursery:
             for name in self._nodes():
@@ -100,7 +104,7 @@ class NodeVisits:
         """zpool can hang together with a pool."""
         if self._last(name).degraded or self._last(name).pools_error:
             return "its pools are not well"
-        return node_excuse(self.fleet.store, name)
+        return node_deferral(self.fleet.store, name)
 
     async def _read_pools(self, name: str) -> str:
         """Returns why it has failed. A single failure does not change the health of the node."""
@@ -109,8 +113,8 @@ class NodeVisits:
             done = await self.admin.ask(name, pools.COMMAND, seconds=READ_SECONDS)
             degraded, vote = pools.parse_degraded(done), qdevice.parse_qdevice(done)
         except (ClusterFailed, SshFailed) as exc:
-            reason, record = str(exc), self.fleet.duties.record(POOLS, name)
-            if record is not None and record.failures and not node_excuse(self.fleet.store, name):
+            reason, record = str(exc), self.fleet.background_jobs.record(POOLS, name)
+            if record is not None and record.failures and not node_deferral(self.fleet.store, name):
                 await self.keep(name, lambda old: evolve(old, pools_error=reason))
             return reason
         before, has_pools = self._last(name), pools.has_any(done)

@@ -10,7 +10,7 @@ from attrs import define, evolve, field
 
 from provd.cluster.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, SshFailed, StoreError
 from provd.domain.guests import last_guests
@@ -46,7 +46,7 @@ SOON, EVERY = 3.0, 20.0
 GRACE = timedelta(seconds=15)
 """A restart of corosync or pveproxy takes less."""
 
-WATCH = Duty(
+WATCH = BackgroundJob(
     name="watch",
     done="looked whether the nodes are online",
     every=timedelta(seconds=EVERY),
@@ -151,7 +151,7 @@ class NodeWatch:
             if await self.look(is_routine=True):
                 self.monitor.hurry()
             await self._keep_surveyed()
-            await self.fleet.duties.report(WATCH)
+            await self.fleet.background_jobs.report(WATCH)
             if self.unsaved is None:
                 await self.history.save_if_due(now())
             with trio.move_on_after(EVERY):

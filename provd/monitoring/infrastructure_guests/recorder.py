@@ -25,8 +25,8 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, each, run_on
 from provd.store import operations
-from provd.store.background_jobs.deferrals import cluster_excuse, node_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.host_changes import Change, Fleet
 
@@ -57,8 +57,8 @@ class ServerRecorder:
     _reading: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
-        self.fleet.duties.add(
-            Assignment(RECORDING, self._attempt, self._subjects, self._excuse, self._is_wanted)
+        self.fleet.background_jobs.add(
+            ScheduledJob(RECORDING, self._attempt, self._subjects, self._deferral, self._is_wanted)
         )
 
     async def read_now(self) -> str:
@@ -66,7 +66,7 @@ class ServerRecorder:
         error = ""
         if self._subjects():
             error = await self._attempt()
-            await self.fleet.duties.report(RECORDING, error=error)
+            await self.fleet.background_jobs.report(RECORDING, error=error)
         return error
 
     @property
@@ -77,10 +77,10 @@ class ServerRecorder:
         has_guests = self.fleet.store.read_cached(known_guests.everyone) or self.connection.servers.candidates
         return ("",) if has_guests and self.admin.key is not None else ()
 
-    def _excuse(self, subject: str) -> str:
+    def _deferral(self, subject: str) -> str:
         if any(not one.paused for one in self.fleet.store.read_cached(operations.active)):
             return "an operation runs"
-        return cluster_excuse(self.fleet.store, subject)
+        return cluster_deferral(self.fleet.store, subject)
 
     def _is_wanted(self, _subject: str, _record: Record) -> bool:
         return self._survey is not None and _outline(self._survey) != self._seen
@@ -132,7 +132,7 @@ class ServerRecorder:
                     if isinstance(exc, ClusterFailed):
                         gaps.append(errors[-1])
 
-        await each(visit, [one for one in online if not node_excuse(self.fleet.store, one)])
+        await each(visit, [one for one in online if not node_deferral(self.fleet.store, one)])
         if errors and not seen:
             raise ClusterFailed(min(errors))
         return {"": services.of_provd() + services.of_storages(storages), **dict(sorted(seen.items()))}

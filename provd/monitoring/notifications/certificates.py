@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 
 from provd.cluster.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.cluster.cluster import Certificate
 from provd.store.database import now
 from provd.store.host_changes import Fleet
@@ -13,7 +13,7 @@ from provd.store.host_changes import Fleet
 OVERDUE = timedelta(days=12)
 """Before the end. Proxmox VE renews its certificates in the last two weeks, ACME clients a month before."""
 
-CERTIFICATES = Duty(
+CERTIFICATES = BackgroundJob(
     name="certificates",
     done="checked when the certificates expire",
     every=timedelta(hours=1),

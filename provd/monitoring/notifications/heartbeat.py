@@ -3,13 +3,13 @@
 from datetime import timedelta
 
 from provd.baremetal.images.fetch import body_of
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import NotificationFailed
 from provd.domain.text.secrets import Secret, without
 from provd.monitoring.notifications.notifier import deadline
 from provd.system.http_client import HTTPError, InvalidURL, Response, describe_failure, open_client
 
-HEARTBEAT = Duty(
+HEARTBEAT = BackgroundJob(
     name="heartbeat",
     done="called the heartbeat service",
     every=timedelta(minutes=5),

@@ -22,7 +22,7 @@ from attrs import evolve, frozen
 from provd.config.notify import NotifyTarget
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Activity, Event, Level, NewActivity
-from provd.domain.background_jobs import Duty, Verdict
+from provd.domain.background_jobs import BackgroundJob, Verdict
 from provd.domain.errors import ConfigError, Invalid, NotFound, NotificationFailed, StoreUnavailable
 from provd.domain.hosts import OperationId
 from provd.domain.notifications import ENDS, Topic
@@ -34,7 +34,7 @@ from provd.monitoring.notifications.outbox import OLDEST, Batch, Outbox, Standin
 from provd.monitoring.notifications.update_results import with_result
 from provd.store import activity, operations
 from provd.store.background import keep_running
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now, timestamp
 from provd.store.host_changes import Change, Fleet
@@ -47,7 +47,7 @@ PAUSE_SECONDS = 60.0
 """Between two messages to a person."""
 SEND_SECONDS = 60.0
 
-NOTIFY = Duty(
+NOTIFY = BackgroundJob(
     name="notify",
     done="delivered its notifications to {subject}",
     every=timedelta(minutes=10),
@@ -110,7 +110,7 @@ class Notifier:
         self._works = ChangeSignal()
         """A test succeeded: do not wait for the next attempt."""
         self._replaced = ChangeSignal()
-        fleet.duties.add(Assignment(NOTIFY, subjects=lambda: self.targets))
+        fleet.background_jobs.add(ScheduledJob(NOTIFY, subjects=lambda: self.targets))
 
     def use(self, targets: Sequence[Target]) -> None:
         """Replace the targets. A new one gets the problems that exist, and what happens from now on."""
@@ -127,7 +127,7 @@ class Notifier:
     @property
     def reaches_nobody(self) -> bool:
         """Whether there are targets for alarms, and each one is overdue."""
-        standings = self._fleet.duties.standings_of(NOTIFY)
+        standings = self._fleet.background_jobs.standings_of(NOTIFY)
         verdicts = {one.verdict for one in standings if Topic.ATTENTION in self.targets[one.subject].topics}
         return verdicts == {Verdict.OVERDUE}
 
@@ -189,7 +189,7 @@ class Notifier:
                 outbox.remove(batch)
                 if self._is_unsaved:
                     await self._save()
-                await self._fleet.duties.report(NOTIFY, target.name, error=outbox.progress.error)
+                await self._fleet.background_jobs.report(NOTIFY, target.name, error=outbox.progress.error)
                 with trio.move_on_after(NOTIFY.every.total_seconds() if batch.is_last else 0):
                     await changed.wait()
                 continue
@@ -228,7 +228,7 @@ class Notifier:
         await self._save(
             NewActivity(event=Event.NOTIFICATION_WORKS, message=message) if before.error else None
         )
-        await self._fleet.duties.report(NOTIFY, before.target)
+        await self._fleet.background_jobs.report(NOTIFY, before.target)
 
     async def _note_failure(self, outbox: Outbox, error: str, pause: float) -> None:
         """Each error is logged once."""
@@ -239,7 +239,7 @@ class Notifier:
             await self._save(
                 NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
             )
-        await self._fleet.duties.report(NOTIFY, name, error=error)
+        await self._fleet.background_jobs.report(NOTIFY, name, error=error)
 
     async def _save(self, note: NewActivity | None = None) -> None:
         """Deliveries go on while the database is unavailable."""

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 
 from provd.domain.activity import Event, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted, listed
@@ -22,7 +22,7 @@ EVERY = 300.0
 """Longer than a member may take to answer."""
 PAUSE = timedelta(days=1)
 
-ANNOUNCING = Duty(
+ANNOUNCING = BackgroundJob(
     name="update_news",
     done="looked for new updates to notify",
     every=timedelta(seconds=EVERY),
@@ -43,7 +43,7 @@ async def serve(
         if pending == before and (message := fleet.store.read(partial(_due, pending, clock()))):
             await fleet.change(partial(_announce, pending, message, clock()))
         before = pending
-        await fleet.duties.report(ANNOUNCING)
+        await fleet.background_jobs.report(ANNOUNCING)
         await trio.sleep(EVERY)
 
 

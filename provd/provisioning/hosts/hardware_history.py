@@ -12,7 +12,7 @@ import trio
 from attrs import evolve
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.baremetal.hardware import Disk, Hardware, with_listed
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
@@ -20,8 +20,8 @@ from provd.domain.lifecycle import State
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.survey import read_disks, read_online_nodes
 from provd.store import hosts
-from provd.store.background_jobs.deferrals import cluster_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.baremetal import hardware
 from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
@@ -31,7 +31,7 @@ EVERY = 600.0
 LONGEST = 24 * 3600.0
 """A member that does not restart is asked after this time."""
 
-HARDWARE = Duty(
+HARDWARE = BackgroundJob(
     name="hardware",
     done="read the memory and the disks of all nodes",
     every=timedelta(seconds=EVERY),
@@ -71,13 +71,13 @@ class NodeHardware:
         """When each host was asked last."""
 
     @property
-    def assignment(self) -> Assignment:
+    def scheduled_job(self) -> ScheduledJob:
         def subjects() -> list[str]:
             return [""] if store.read_cached(node_readings.everyone) else []
 
         store = self._fleet.store
-        return Assignment(
-            HARDWARE, lambda _: self.look(), subjects, partial(cluster_excuse, store), pause=EVERY / 2
+        return ScheduledJob(
+            HARDWARE, lambda _: self.look(), subjects, partial(cluster_deferral, store), pause=EVERY / 2
         )
 
     async def look(self) -> str:

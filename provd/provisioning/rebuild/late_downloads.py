@@ -6,7 +6,7 @@ from functools import partial
 from attrs import frozen
 
 from provd.cluster.infrastructure_guests import uplink
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, OperationOptions
@@ -14,13 +14,13 @@ from provd.operations.runner import Operations
 from provd.provisioning.rebuild.steps import offline_install
 from provd.proxmox.admin import ClusterAdmin
 from provd.store import hosts, unfinished_steps
-from provd.store.background_jobs.deferrals import member_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import host_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.cluster import maintenance, nodes
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
-DOWNLOADS = Duty(
+DOWNLOADS = BackgroundJob(
     name="downloads",
     done="checked whether {subject} reaches a package repository again",
     every=timedelta(minutes=1),
@@ -40,11 +40,11 @@ class LateDownloads:
     operations: Operations
 
     @property
-    def assignment(self) -> Assignment:
+    def scheduled_job(self) -> ScheduledJob:
         store = self.fleet.store
         subjects = partial(store.read_cached, _waiting)
-        return Assignment(
-            DOWNLOADS, self._look, subjects, partial(member_excuse, store), pause=5, at_start=True
+        return ScheduledJob(
+            DOWNLOADS, self._look, subjects, partial(host_deferral, store), pause=5, at_start=True
         )
 
     async def _look(self, name: str) -> None:

@@ -7,7 +7,7 @@ import trio
 from attrs import frozen
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
@@ -15,8 +15,8 @@ from provd.proxmox.api.logins import Logins
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.store.background_jobs.deferrals import cluster_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import retry_delay
@@ -29,7 +29,7 @@ LONGEST_SLEEP = 3600.0
 QUIET_FAILURES = 5
 """So many attempts take a little longer than the restart of a node."""
 
-TOKEN = Duty(
+TOKEN = BackgroundJob(
     name="token",
     done="been able to renew its API token",
     every=timedelta(seconds=LONGEST_SLEEP),
@@ -61,9 +61,9 @@ class OwnToken:
     logins: Logins
 
     def __attrs_post_init__(self) -> None:
-        excuse = partial(cluster_excuse, self.fleet.store)
-        self.fleet.duties.add(
-            Assignment(TOKEN, subjects=lambda: [""] if self._lifetime else [], excuse=excuse)
+        deferral = partial(cluster_deferral, self.fleet.store)
+        self.fleet.background_jobs.add(
+            ScheduledJob(TOKEN, subjects=lambda: [""] if self._lifetime else [], deferral=deferral)
         )
 
     @property
@@ -100,12 +100,12 @@ class OwnToken:
                 continue
             start, end = lifetime
             if (left := (start + (end - start) / 2 - now()).total_seconds()) > 0:
-                await self.fleet.duties.report(TOKEN)
+                await self.fleet.background_jobs.report(TOKEN)
                 with trio.move_on_after(min(left, LONGEST_SLEEP)):
                     await changed.wait()
                 continue
             problem = await self._renew(needs_ticket=failures > 0 or end <= now())
-            await self.fleet.duties.report(TOKEN, error=problem)
+            await self.fleet.background_jobs.report(TOKEN, error=problem)
             failures = failures + 1 if problem else 0
             if failures == QUIET_FAILURES:
                 await self._warn(end, problem)

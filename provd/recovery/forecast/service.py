@@ -10,7 +10,7 @@ from functools import partial
 import trio
 from attrs import define, evolve, field
 
-from provd.domain.background_jobs import Duty
+from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict, OutsideFailed, StoreError
 from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host
@@ -25,8 +25,8 @@ from provd.monitoring.health.watch import NodeWatch
 from provd.recovery.forecast.save import keep
 from provd.recovery.forecast.triggers import Occasions, homes
 from provd.store import activity, operations
-from provd.store.background_jobs.deferrals import cluster_excuse, node_excuse
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.deferrals import cluster_deferral, node_deferral
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.guests import known_guests
 from provd.store.host_changes import Fleet
@@ -40,7 +40,7 @@ PAUSE_SECONDS = 180.0
 """After a power cut, the guests and the NAS need this time to start."""
 CURRENT_FOR = timedelta(hours=30)
 
-FORECAST = Duty(
+FORECAST = BackgroundJob(
     name="forecast",
     done="worked out what the death of a node would cost",
     every=timedelta(days=1),
@@ -71,8 +71,8 @@ class Forecasts:
 
     def __attrs_post_init__(self) -> None:
         is_wanted = Occasions(self.fleet.store).take
-        daily = Assignment(FORECAST, self._attempt, self._subjects, self._excuse, is_wanted)
-        self.fleet.duties.add(evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected))
+        daily = ScheduledJob(FORECAST, self._attempt, self._subjects, self._deferral, is_wanted)
+        self.fleet.background_jobs.add(evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected))
 
     def current(self) -> list[NodeForecast]:
         """The last result for each node, with the marks. It asks no other machine."""
@@ -95,7 +95,7 @@ class Forecasts:
     async def check(self) -> None:
         """Look now. `current` then shows what could not be seen. Raises `Conflict` and `StoreUnavailable`."""
         began = now()
-        await self.fleet.duties.report(FORECAST, error=await self._attempt(), began=began)
+        await self.fleet.background_jobs.report(FORECAST, error=await self._attempt(), began=began)
 
     def _nodes(self) -> dict[str, NodeReport]:
         """One that the cluster no longer lists only counts while an operation works on it."""
@@ -118,8 +118,8 @@ class Forecasts:
         is_new = any(one.host and one.host.registered_at > since for one in online)
         return is_new and all(one.host for one in online)
 
-    def _excuse(self, subject: str) -> str:
-        return self._refusal() or cluster_excuse(self.fleet.store, subject)
+    def _deferral(self, subject: str) -> str:
+        return self._refusal() or cluster_deferral(self.fleet.store, subject)
 
     def _refusal(self) -> str:
         if not self.watch.monitor.can_check:
@@ -138,7 +138,7 @@ class Forecasts:
             return NO_HOST if node.reading.contact is Contact.ONLINE else AWAY
         if self.watch.admin.key is None:
             return "provd was given no SSH key"
-        return node_excuse(self.fleet.store, node.name)
+        return node_deferral(self.fleet.store, node.name)
 
     def _why_stale(self, last: NodeForecast, nodes: Mapping[str, NodeReport]) -> str:
         node = nodes.get(last.node.lower())

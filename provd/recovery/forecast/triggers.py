@@ -8,7 +8,7 @@ from provd.domain.activity import Event
 from provd.domain.background_jobs import Record
 from provd.domain.operations import Kind
 from provd.store import activity, operations
-from provd.store.background_jobs.deferrals import node_excuse
+from provd.store.background_jobs.deferrals import node_deferral
 from provd.store.database import Db, Store, now
 from provd.store.guests import known_guests
 from provd.store.recovery import forecast
@@ -49,7 +49,7 @@ class Occasions:
             self.store.read_cached(forecast.record).known,
             self.store.read_cached(forecast.everyone),
         )
-        is_back = any(one.problem and not node_excuse(self.store, name) for name, one in last.items())
+        is_back = any(one.problem and not node_deferral(self.store, name) for name, one in last.items())
         return is_back or known is None or known.wants_confirmation(record.tried_at or at, at)
 
 

@@ -6,18 +6,18 @@ from provd.store.database import Db, Store
 from provd.store.monitoring import node_readings
 
 
-def node_excuse(store: Store, name: str) -> str:
+def node_deferral(store: Store, name: str) -> str:
     """A missing node and a waiting operation are concerns of their own."""
     return store.read_cached(_excuses).get(name.lower(), "")
 
 
-def member_excuse(store: Store, name: str) -> str:
+def host_deferral(store: Store, name: str) -> str:
     """For a host, which may also have left the cluster."""
     listed = store.read_cached(node_readings.everyone)
-    return "it is not in the cluster" if listed and name not in listed else node_excuse(store, name)
+    return "it is not in the cluster" if listed and name not in listed else node_deferral(store, name)
 
 
-def cluster_excuse(store: Store, _subject: str) -> str:
+def cluster_deferral(store: Store, _subject: str) -> str:
     contacts = {one.contact for one in store.read_cached(node_readings.everyone).values()}
     return "no node is online" if contacts and Contact.ONLINE not in contacts else ""
 

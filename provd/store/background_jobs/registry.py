@@ -10,7 +10,7 @@ from functools import cached_property
 import trio
 from attrs import frozen
 
-from provd.domain.background_jobs import Duty, Record, Standing, judge
+from provd.domain.background_jobs import BackgroundJob, JobStatus, Record, job_status
 from provd.domain.errors import StoreUnavailable
 from provd.domain.text.untrusted_json import one_line
 from provd.store.background_jobs import records
@@ -25,15 +25,15 @@ ERROR_LIMIT = 600
 
 
 @frozen
-class Assignment:
+class ScheduledJob:
     """A duty, with the functions that it needs. All but `work` must be cheap."""
 
-    duty: Duty
+    job: BackgroundJob
     work: Callable[[str], Awaitable[str | None]] | None = None
     """One attempt for a subject. Returns why it was no success. None: a loop of its own reports."""
     subjects: Callable[[], Collection[str]] = lambda: ("",)
     """For whom it is owed now. The records of all others are deleted."""
-    excuse: Callable[[str], str] = lambda _: ""
+    deferral: Callable[[str], str] = lambda _: ""
     """Why a subject is neither tried nor overdue now. The owner must know that cause already."""
     is_wanted: Callable[[str, Record], bool] = lambda _subject, _record: False
     """Whether a subject is due before its time."""
@@ -46,13 +46,13 @@ class Assignment:
     at_once: int = 4
 
     def is_owed(self, subject: str) -> bool:
-        return subject in self.subjects() and not self.excuse(subject)
+        return subject in self.subjects() and not self.deferral(subject)
 
 
-class Roster:
+class JobRegistry:
     def __init__(self, store: Store) -> None:
         self._store = store
-        self.assignments: dict[str, Assignment] = {}
+        self.scheduled_jobs: dict[str, ScheduledJob] = {}
         self._saving = trio.Lock()
         self._unsaved = ChangeSignal()
         self._is_refused = False
@@ -66,41 +66,45 @@ class Roster:
     def _records(self) -> dict[Key, Record]:
         return dict(self._saved)
 
-    def add(self, assignment: Assignment) -> None:
-        self.assignments[assignment.duty.name] = assignment
+    def add(self, scheduled_job: ScheduledJob) -> None:
+        self.scheduled_jobs[scheduled_job.job.name] = scheduled_job
 
-    def record(self, duty: Duty, subject: str = "") -> Record | None:
-        return self._records.get((duty.name, subject))
+    def record(self, job: BackgroundJob, subject: str = "") -> Record | None:
+        return self._records.get((job.name, subject))
 
     async def report(
-        self, duty: Duty, subject: str = "", *, error: str = "", began: datetime | None = None
+        self, job: BackgroundJob, subject: str = "", *, error: str = "", began: datetime | None = None
     ) -> None:
         """Record an attempt. Without `error`, it was a complete success."""
-        key, at = (duty.name, subject), began or now()
+        key, at = (job.name, subject), began or now()
         before = self._records.get(key) or Record(owed_since=at)
         record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
-        if not self._is_refused and (duty.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
+        if not self._is_refused and (job.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
             await self.save()
         else:
             await trio.lowlevel.checkpoint()
 
-    def standings(self) -> list[Standing]:
-        return [one for each in self.assignments.values() for one in self.standings_of(each.duty)]
+    def standings(self) -> list[JobStatus]:
+        return [one for each in self.scheduled_jobs.values() for one in self.standings_of(each.job)]
 
-    def standings_of(self, duty: Duty) -> list[Standing]:
+    def standings_of(self, job: BackgroundJob) -> list[JobStatus]:
         """Whoever asks also notices new, late and former subjects, so the answer depends on no other task."""
-        assignment, at, found = self.assignments[duty.name], now(), []
-        subjects = assignment.subjects()
-        for key in [key for key in self._records if key[0] == duty.name and key[1] not in subjects]:
+        scheduled_job, at, found = self.scheduled_jobs[job.name], now(), []
+        subjects = scheduled_job.subjects()
+        for key in [key for key in self._records if key[0] == job.name and key[1] not in subjects]:
             del self._records[key]
             self._unsaved.notify()
         for subject in subjects:
-            before = self.record(duty, subject)
-            one = judge(
-                assignment.duty, subject, before or Record(owed_since=at), at, assignment.excuse(subject)
+            before = self.record(job, subject)
+            one = job_status(
+                scheduled_job.job,
+                subject,
+                before or Record(owed_since=at),
+                at,
+                scheduled_job.deferral(subject),
             )
             if one.record is not before:
-                self._records[duty.name, subject] = one.record
+                self._records[job.name, subject] = one.record
                 self._unsaved.notify()
             found.append(one)
         return found

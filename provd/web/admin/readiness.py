@@ -323,11 +323,11 @@ def background_tasks(parts: Parts) -> Check | None:
     return warning("Background tasks", " ".join(failures), advice=advice)
 
 
-def vital_duties(parts: Parts) -> Check | None:
+def vital_jobs(parts: Parts) -> Check | None:
     """It does not use the concerns, because their failure can be the cause."""
-    duties = parts.fleet.duties
-    for duty in (one.duty for one in duties.assignments.values() if one.duty.is_vital):
-        for one in duties.standings_of(duty):
+    background_jobs = parts.fleet.background_jobs
+    for job in (one.job for one in background_jobs.scheduled_jobs.values() if one.job.is_vital):
+        for one in background_jobs.standings_of(job):
             if one.verdict is Verdict.OVERDUE:
                 return vital_check(one)
     return None
@@ -355,7 +355,7 @@ HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
     interface,
     public_url,
     background_tasks,
-    vital_duties,
+    vital_jobs,
 )
 """These are OK in a new installation."""
 

@@ -76,7 +76,9 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def _overdue(parts: Parts) -> list[Check]:
     """The concerns about duties. Anyone can ask, so they are only collected if there can be one."""
-    names = {one.duty.name for one in parts.fleet.duties.standings() if one.verdict is Verdict.OVERDUE}
+    names = {
+        one.job.name for one in parts.fleet.background_jobs.standings() if one.verdict is Verdict.OVERDUE
+    }
     return [as_check(one) for one in concerns_of(parts) if one.name in names] if names else []
 
 

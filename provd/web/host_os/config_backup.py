@@ -51,7 +51,7 @@ class SavedSnapshotList(TypedDict):
 
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
     read = parts.store.read
-    attempt = parts.fleet.duties.record(SAVING, host.hostname)
+    attempt = parts.fleet.background_jobs.record(SAVING, host.hostname)
     paused = read(lambda db: parts.snapshots.obstacle(db, host))
     return {
         "snapshots": [

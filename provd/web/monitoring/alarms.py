@@ -11,7 +11,7 @@ from provd.web.monitoring.health import concerns_of
 
 def connect_alarms(parts: Parts) -> None:
     parts.notifier.standing = partial(_standing, parts)
-    parts.fleet.duties.add(heartbeat.assignment(parts))
+    parts.fleet.background_jobs.add(heartbeat.scheduled_job(parts))
 
 
 def _standing(parts: Parts) -> list[NewActivity]:

@@ -19,7 +19,7 @@ from provd.monitoring.health.alerts import CHECK_PROVD, Action, Concern, Finding
 from provd.monitoring.health.boot_disks import of_boot_disks
 from provd.monitoring.health.clock import of_clock
 from provd.monitoring.health.collect import search
-from provd.monitoring.health.overdue import of_duties, of_maintenance, of_operations
+from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, of_operations
 from provd.monitoring.health.qdevice import of_qdevice
 from provd.monitoring.infrastructure_guests.alerts import of_servers
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again
@@ -150,7 +150,9 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: _of_own_data(parts),
         lambda _: of_clock(readiness.clock(parts), is_compared=is_compared),
         lambda _: of_copies(parts.recovery),
-        lambda others: of_duties(parts.fleet.duties.standings(), read(hosts.everyone), others),
+        lambda others: of_background_jobs(
+            parts.fleet.background_jobs.standings(), read(hosts.everyone), others
+        ),
     )
 
 

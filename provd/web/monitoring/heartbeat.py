@@ -7,7 +7,7 @@ from quart import Blueprint
 from provd.domain.checks import Result
 from provd.domain.errors import Conflict, NotificationFailed
 from provd.monitoring.notifications.heartbeat import HEARTBEAT, call
-from provd.store.background_jobs.registry import Assignment
+from provd.store.background_jobs.registry import ScheduledJob
 from provd.web.admin.readiness import HEALTH
 from provd.web.admin.status import problems
 from provd.web.daemon_parts import Parts
@@ -26,15 +26,15 @@ def blueprint(parts: Parts) -> Blueprint:
             await beat(parts)
         except NotificationFailed as exc:
             failure = exc
-        await parts.fleet.duties.report(HEARTBEAT, error=str(failure or ""))
+        await parts.fleet.background_jobs.report(HEARTBEAT, error=str(failure or ""))
         if failure is not None:
             raise failure
 
     return routes
 
 
-def assignment(parts: Parts) -> Assignment:
-    return Assignment(
+def scheduled_job(parts: Parts) -> ScheduledJob:
+    return ScheduledJob(
         HEARTBEAT, partial(beat, parts), subjects=lambda: ("",) if parts.config.heartbeat.url else ()
     )
 

@@ -54,7 +54,7 @@ class Metrics(Collector):
             about_hosts,
             about_health,
             about_forecast,
-            about_duties,
+            about_background_jobs,
             about_operations,
             about_network_boot,
             about_notifications,
@@ -117,15 +117,15 @@ def about_forecast(parts: Parts) -> Iterator[Metric]:
     return forecast_metrics(parts.forecasts.current())
 
 
-def about_duties(parts: Parts) -> Iterator[Metric]:
+def about_background_jobs(parts: Parts) -> Iterator[Metric]:
     successes = GaugeMetricFamily(
         "provd_duty_success_timestamp_seconds",
         "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
         labels=["name", "subject"],
     )
-    for one in parts.fleet.duties.standings():
+    for one in parts.fleet.background_jobs.standings():
         at = one.record.succeeded_at
-        successes.add_metric([one.duty.name, one.subject], at.timestamp() if at else 0)
+        successes.add_metric([one.job.name, one.subject], at.timestamp() if at else 0)
     yield successes
 
 

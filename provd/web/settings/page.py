@@ -49,7 +49,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             types=keys.named(by_key, keys.SERVER_TYPES),
             targets=keys.named(by_key, keys.NOTIFY),
             deliveries={one["name"]: one for one in targets_view(parts.notifier)},
-            beat=parts.fleet.duties.record(HEARTBEAT),
+            beat=parts.fleet.background_jobs.record(HEARTBEAT),
             checks=[check_view(check) for check in checks if check.result is not Result.OK],
             member=parts.cluster_access.section.existing_node,
             state_dir=parts.config.paths.state_dir,

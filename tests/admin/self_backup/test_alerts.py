@@ -12,9 +12,9 @@ from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.jobs import COPY_DIRECTORY
 from provd.admin.self_backup.parts import Recovery
 from provd.domain.activity import Event
-from provd.domain.background_jobs import Record, Standing, Verdict
+from provd.domain.background_jobs import JobStatus, Record, Verdict
 from provd.monitoring.health.alerts import Concern
-from provd.monitoring.health.overdue import of_duties
+from provd.monitoring.health.overdue import of_background_jobs
 from provd.store.admin import self_backup
 from provd.store.admin.self_backup import Kind, Place
 from provd.store.database import now, open_store
@@ -64,7 +64,7 @@ def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, faili
     for days in (1, 3):
         others = list(of_copies(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
         assert failing in others[0].message
-        late = Standing(
-            duty=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
+        late = JobStatus(
+            job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
         )
-        assert [isinstance(one, Concern) for one in of_duties([late], [], others)] == [is_shown]
+        assert [isinstance(one, Concern) for one in of_background_jobs([late], [], others)] == [is_shown]

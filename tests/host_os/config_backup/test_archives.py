@@ -23,7 +23,7 @@ from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
 from provd.proxmox.ssh.shell import shell
 from provd.store import hosts, operations
-from provd.store.background_jobs.scheduler import run_duty
+from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now, open_store
 from provd.system.paramiko_session import ParamikoSession
 from system.test_ssh import eventually
@@ -257,9 +257,9 @@ async def test_archives_are_deleted_with_their_host(member, nursery):
     member.put("a", b"text")
     await member.take("a")
     doubt = AsyncMock(return_value="no node answers")
-    clean, _ = Upkeep(parts.old_system.snapshots, member.archives, doubt).assignments
-    parts.fleet.duties.add(clean)
-    nursery.start_soon(run_duty, parts.fleet, clean)
+    clean, _ = Upkeep(parts.old_system.snapshots, member.archives, doubt).scheduled_jobs
+    parts.fleet.background_jobs.add(clean)
+    nursery.start_soon(run_background_job, parts.fleet, clean)
     await trio.testing.wait_all_tasks_blocked()
     await parts.fleet.change(lambda change: hosts.remove(change.db, member.host.id))
     await eventually(lambda: not member.archives.of(member.host))

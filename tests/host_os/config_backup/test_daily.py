@@ -66,10 +66,10 @@ class Member:
         await self.parts.store.write(lambda db: node_readings.replace_all(db, readings))
 
     def is_due(self):
-        duties = self.parts.fleet.duties
-        [one] = duties.standings_of(SAVING)
-        is_wanted = duties.assignments[SAVING.name].is_wanted(one.subject, one.record)
-        return not one.excuse and (is_wanted or not due_in(SAVING, one.record, now()))
+        background_jobs = self.parts.fleet.background_jobs
+        [one] = background_jobs.standings_of(SAVING)
+        is_wanted = background_jobs.scheduled_jobs[SAVING.name].is_wanted(one.subject, one.record)
+        return not one.deferral and (is_wanted or not due_in(SAVING, one.record, now()))
 
     async def replacement(self, **request):
         return await self.parts.replace_starter.reader.collect(self.host.id, ReplaceRequest(**request))
@@ -250,7 +250,7 @@ async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member
     await member.take()
     newest, older = member.history()
     later = newest.taken_at + HOUR
-    await parts.fleet.duties.report(SAVING, member.host.hostname, began=later)
+    await parts.fleet.background_jobs.report(SAVING, member.host.hostname, began=later)
     status = parts.store.read(
         lambda db: nodes._report(db, NodeState(name="pve1", reading=Reading()), member.host)
     )

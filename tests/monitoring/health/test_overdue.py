@@ -21,11 +21,11 @@ from provd.domain.lifecycle import State
 from provd.domain.notifications import TOPICS
 from provd.domain.updates.packages import Updates
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Unseen
-from provd.monitoring.health.overdue import LONGEST_OPERATION, of_duties
+from provd.monitoring.health.overdue import LONGEST_OPERATION, of_background_jobs
 from provd.monitoring.health.self_checks import THREADS
 from provd.store import activity
-from provd.store.background_jobs.registry import Assignment
-from provd.store.background_jobs.scheduler import run_duty
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.updates.pending import UPDATES, PendingUpdates
@@ -53,8 +53,8 @@ async def succeed(_):
 @pytest.fixture
 async def registered(clock, parts):
     """They are taken off the list, so that a test can add one at a time."""
-    daemon.add_duties(parts, None)
-    found, parts.fleet.duties.assignments = parts.fleet.duties.assignments, {}
+    daemon.add_background_jobs(parts, None)
+    found, parts.fleet.background_jobs.scheduled_jobs = parts.fleet.background_jobs.scheduled_jobs, {}
     return found
 
 
@@ -71,27 +71,27 @@ async def notified(parts, clock, concern_id):
 @pytest.mark.parametrize("fault", [fail, hang, None], ids=["fails", "hangs", "is skipped"])
 async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, clock, fault):
     await host_in(parts, State.READY)
-    client, duties = create_app(parts).test_client(), parts.fleet.duties
+    client, background_jobs = create_app(parts).test_client(), parts.fleet.background_jobs
 
     async def text(path):
         return await (await client.get(path)).get_data(as_text=True)
 
     assert {"snapshots", "updates", "watch", "judge"} < registered.keys()
     for name, real in registered.items():
-        duty, began = real.duty, now()
+        job, began = real.job, now()
         # With this subject, the reports of the real judge are no success of the one that fails here.
-        broken = Assignment(duty, fault, lambda: ["pve1"], pause=real.pause)
-        duties.assignments = {name: broken}
-        assert [one.verdict for one in duties.standings()] == [Verdict.ON_TIME], name
+        broken = ScheduledJob(job, fault, lambda: ["pve1"], pause=real.pause)
+        background_jobs.scheduled_jobs = {name: broken}
+        assert [one.verdict for one in background_jobs.standings()] == [Verdict.ON_TIME], name
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(run_duty, parts.fleet, broken)
-            await clock.run(duty.overdue_after + MINUTE, 4)
-            duties.standings()
-            await clock.run(duty.catch_up + MINUTE, 2)
-            assert await notified(parts, clock, f"{name}:pve1") == [duty.event], name
+            nursery.start_soon(run_background_job, parts.fleet, broken)
+            await clock.run(job.overdue_after + MINUTE, 4)
+            background_jobs.standings()
+            await clock.run(job.catch_up + MINUTE, 2)
+            assert await notified(parts, clock, f"{name}:pve1") == [job.event], name
             nursery.cancel_scope.cancel()
         assert now() - began <= 3 * DAY, name
-        assert duty.event in TOPICS, name
+        assert job.event in TOPICS, name
 
         status = await (await client.get("/api/status")).get_json()
         [concern] = [one for one in status["health"]["attention"] if one["id"] == f"{name}:pve1"]
@@ -99,20 +99,20 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert ("no route to <b>" in concern["message"]) is (fault is fail), name
         health = await client.get("/healthz")
         assert name in (await health.get_json())["problems"]
-        assert health.status_code == (503 if duty.is_vital else 200), name
+        assert health.status_code == (503 if job.is_vital else 200), name
         assert f'provd_concern{{name="{name}",subject="pve1"}} 1.0' in await text("/metrics")
         assert f'data-concern="{name}"' in await text("/")
         if fault is fail:
             assert (await client.get(concern["action"]["href"].partition("#")[0])).status_code == 200, name
 
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(run_duty, parts.fleet, evolve(broken, work=succeed))
-            await clock.run(duty.retry + HOUR, 4)
-            assert duties.record(duty, "pve1").succeeded_at is not None, name
+            nursery.start_soon(run_background_job, parts.fleet, evolve(broken, work=succeed))
+            await clock.run(job.retry + HOUR, 4)
+            assert background_jobs.record(job, "pve1").succeeded_at is not None, name
             nursery.cancel_scope.cancel()
         for _ in range(2):
             await clock.run(5 * MINUTE)
-            await duties.report(duty, "pve1")
+            await background_jobs.report(job, "pve1")
             await parts.judge.judge(partial(findings_of, parts))
         [last] = parts.store.read(lambda db: activity.latest(db, 1))
         assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
@@ -120,14 +120,14 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
 
 async def test_each_duty_has_time_to_succeed_and_is_in_the_manual(registered, clock):
     for name, one in registered.items():
-        assert one.duty.every < one.duty.overdue_after, name
-        assert one.pause < one.duty.catch_up.total_seconds(), name
+        assert one.job.every < one.job.overdue_after, name
+        assert one.pause < one.job.catch_up.total_seconds(), name
         assert f"`{name}`" in MANUAL.read_text(), name
 
 
 async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clock, nursery):
-    parts.fleet.duties.add(registered[THREADS.name])
-    nursery.start_soon(run_duty, parts.fleet, registered[THREADS.name])
+    parts.fleet.background_jobs.add(registered[THREADS.name])
+    nursery.start_soon(run_background_job, parts.fleet, registered[THREADS.name])
     limiter = trio.to_thread.current_default_thread_limiter()
     limiter.total_tokens = 1
     async with limiter:
@@ -138,8 +138,8 @@ async def test_without_a_free_thread_provd_is_not_healthy(parts, registered, clo
 
 
 async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
-    host, duties = await host_in(parts, State.READY), parts.fleet.duties
-    duties.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
+    host, background_jobs = await host_in(parts, State.READY), parts.fleet.background_jobs
+    background_jobs.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
 
     errors = ["401 Unauthorized"]
 
@@ -147,7 +147,7 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
         return Updates(repository_errors=tuple(errors))
 
     def kinds(*others):
-        return [type(one) for one in of_duties(duties.standings(), [host], others)]
+        return [type(one) for one in of_background_jobs(background_jobs.standings(), [host], others)]
 
     monkeypatch.setattr(PendingUpdates, "_ask", answer)
     for expected in ([], [], [Unseen], [Concern]):

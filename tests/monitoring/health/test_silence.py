@@ -14,8 +14,8 @@ from provd.domain.lifecycle import State
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health.overdue import LONGEST_OPERATION
 from provd.store import activity
-from provd.store.background_jobs.registry import Assignment
-from provd.store.background_jobs.scheduler import run_duty
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.updates import pending
@@ -32,7 +32,7 @@ NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie
 @pytest.fixture
 async def told(clock, parts):
     """Lets the present state last, and returns what is notified. No duty runs, so none is owed."""
-    parts.fleet.duties.assignments = {}
+    parts.fleet.background_jobs.scheduled_jobs = {}
     await parts.recovery.copies.decline("anna")
 
     async def told(hours=3):
@@ -115,14 +115,14 @@ async def test_a_pause_does_not_solve_a_stalled_operation(parts, told, clock):
 async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, told, clock, answer, alarm):
     host = await host_in(parts, State.READY)
     await see(parts)
-    parts.fleet.duties.add(Assignment(UPDATES, subjects=lambda: ["pve1"]))
+    parts.fleet.background_jobs.add(ScheduledJob(UPDATES, subjects=lambda: ["pve1"]))
 
     async def after(*answers):
         found = []
         for one in answers:
             report = UpdateReport(at=now(), updates=one)
             await parts.store.write(partial(pending.put_report, host_id=host.id, report=report))
-            await parts.fleet.duties.report(UPDATES, "pve1", error="it fails")
+            await parts.fleet.background_jobs.report(UPDATES, "pve1", error="it fails")
             found += await told(6)
         return found
 
@@ -138,9 +138,9 @@ async def test_one_failure_after_a_long_stop_is_no_alarm(parts, told, clock, nur
     async def work(_):
         return errors.pop() if errors else ""
 
-    parts.fleet.duties.add(assignment := Assignment(UPDATES, work))
-    await parts.fleet.duties.report(UPDATES)
+    parts.fleet.background_jobs.add(scheduled_job := ScheduledJob(UPDATES, work))
+    await parts.fleet.background_jobs.report(UPDATES)
     clock.start += 7 * DAY
-    nursery.start_soon(run_duty, parts.fleet, assignment)
+    nursery.start_soon(run_background_job, parts.fleet, scheduled_job)
     await clock.run(UPDATES.catch_up, 30)
     assert (errors, await told()) == ([], [])

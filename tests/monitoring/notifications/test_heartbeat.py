@@ -48,8 +48,8 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
     config = load_config(config_in(tmp_path), {"STATE_DIRECTORY": str(tmp_path / "state")})
     with service.up():
         async with open_parts(config, {}) as parts:
-            duties, client = parts.fleet.duties, create_app(parts).test_client()
-            assert duties.standings_of(HEARTBEAT) == []
+            background_jobs, client = parts.fleet.background_jobs, create_app(parts).test_client()
+            assert background_jobs.standings_of(HEARTBEAT) == []
             with pytest.raises(Invalid):
                 await parts.settings.change({"heartbeat.url": "t0ken"}, by="anna")
             origin = f"http://127.0.0.1:{service.port}"
@@ -57,7 +57,7 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
             await parts.settings.change({"heartbeat.url": origin + PUSH, "notify.hook": hook}, by="anna")
             assert (await client.post("/api/heartbeat/test", json={})).status_code == 204
             assert (await service.received()).path == PUSH
-            assert duties.standings_of(HEARTBEAT)[0].record.succeeded_at is not None
+            assert background_jobs.standings_of(HEARTBEAT)[0].record.succeeded_at is not None
 
             for path in ("/settings", "/api/settings", "/api/settings/export?file=provisioning.yaml"):
                 text = await (await client.get(path)).get_data(True)
@@ -65,16 +65,16 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
             assert "t0ken" not in f"{describe(parts.config)} {parts.store.read(settings.everything)}"
             assert Secret(origin + PUSH) in list(known_secrets.configured(parts.config, None))
 
-            for duty, subject in ((JUDGE, ""), (NOTIFY, "hook")):
-                await duties.report(duty, subject, began=now() - timedelta(days=2))
+            for job, subject in ((JUDGE, ""), (NOTIFY, "hook")):
+                await background_jobs.report(job, subject, began=now() - timedelta(days=2))
                 with monkeypatch.context() as yesterday:
                     yesterday.setattr(
                         "provd.store.background_jobs.registry.now", lambda: now() - timedelta(days=1)
                     )
-                    duties.standings_of(duty)
+                    background_jobs.standings_of(job)
                 with pytest.raises(Conflict):
                     await beat(parts)
-                await duties.report(duty, subject)
+                await background_jobs.report(job, subject)
             for cause in ((parts.store, "trouble", "it is full"), (Lockout, "is_locked_out", True)):
                 with monkeypatch.context() as broken:
                     broken.setattr(*cause)

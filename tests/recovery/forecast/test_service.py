@@ -19,7 +19,7 @@ from provd.host_os.config_backup.daily import RegularSnapshots
 from provd.provisioning.add.create_cluster import forget_cluster
 from provd.recovery.forecast.service import FORECAST
 from provd.store import hosts
-from provd.store.background_jobs.scheduler import run_duty
+from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.recovery import forecast as forecasts
 from provd.web.monitoring.health import concerns_of
 from recovery.forecast.duty_lab import DAY, HOUR, MINUTE, guest, volume
@@ -33,7 +33,9 @@ NO_IMAGE = Effect(name="image", severity=Severity.OBSTACLE, message="No installe
 
 
 def serve(lab, nursery):
-    nursery.start_soon(run_duty, lab.parts.fleet, lab.parts.fleet.duties.assignments[FORECAST.name])
+    nursery.start_soon(
+        run_background_job, lab.parts.fleet, lab.parts.fleet.background_jobs.scheduled_jobs[FORECAST.name]
+    )
 
 
 def command(view, *words):
@@ -54,7 +56,7 @@ async def test_the_first_check_saves_the_settings_and_reads_the_servers(lab, clo
     async def save(_, host):
         lab.calls.append(host.hostname)
 
-    monkeypatch.setattr(RegularSnapshots, "_excuse", lambda _, name: "it is off" if name == "pve2" else "")
+    monkeypatch.setattr(RegularSnapshots, "_deferral", lambda _, name: "it is off" if name == "pve2" else "")
     monkeypatch.setattr(RegularSnapshots, "_save", save)
     await lab.check()
     assert lab.calls == ["nodes", "survey", "pve1", "servers", "forecast"]

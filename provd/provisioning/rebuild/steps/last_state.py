@@ -56,7 +56,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     own = {one.vmid for one in guests if one.node == context.node}
     if context.node not in saved.nodes or own - {one.vmid for one in saved.guests}:
         raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
-    await context.fleet.duties.report(SAVING, context.host.hostname)
+    await context.fleet.background_jobs.report(SAVING, context.host.hostname)
     message = f"saved and verified its last settings, with {len(saved.files)} files of /etc/pve"
     await context.report(Event.SETTINGS_SAVED, message)
     return saved_id, saved
