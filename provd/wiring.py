@@ -60,7 +60,7 @@ from provd.host_os.config_backup.read_node import OldSystem
 from provd.host_os.config_backup.reading import SavedFiles
 from provd.host_os.config_backup.stored_files import SnapshotFiles
 from provd.host_os.profile.apply import HostProfiles
-from provd.monitoring.health.alerting import Judge
+from provd.monitoring.health.alerting import Alerting
 from provd.monitoring.health.watch import NodeWatch
 from provd.monitoring.notifications.notifier import Notifier, read_targets
 from provd.operations.context import Services
@@ -436,7 +436,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 cluster_connection=connection,
                 cluster_monitor=monitor,
                 node_watch=node_watch,
-                judge=Judge(fleet, node_watch.reports),
+                judge=Alerting(fleet, node_watch.reports),
                 node_machines=node_machines,
                 cluster_access=access,
                 own_token=own_token,

@@ -66,7 +66,7 @@ TOPICS: Mapping[Event, Topic] = {
 """Nobody is notified about other events."""
 
 ENDS = frozenset({Event.NODE_BACK, Event.NODE_WHOLE, Event.CONCERN_ENDED})
-_WITHOUT_CONCERN = frozenset(
+_WITHOUT_ALERT = frozenset(
     {
         Event.CLUSTER_RENEWAL_PAUSED,
         Event.CLUSTER_TOKEN_NOT_RENEWED,
@@ -80,7 +80,7 @@ _WITHOUT_CONCERN = frozenset(
 
 def expires(event: Event) -> bool:
     """Whether it is no news later: it is a success, or a concern says whether its problem still exists."""
-    return TOPICS[event] in (Topic.READY, Topic.ATTENTION) and event not in ENDS | _WITHOUT_CONCERN
+    return TOPICS[event] in (Topic.READY, Topic.ATTENTION) and event not in ENDS | _WITHOUT_ALERT
 
 
 def target_name(text: str) -> str:

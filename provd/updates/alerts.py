@@ -11,7 +11,7 @@ from provd.domain.text.wording import listed
 from provd.domain.updates.packages import Obstacle, Updates
 from provd.domain.updates.support import support_of
 from provd.host_os.apt.checks import check_obstacle
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Action, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Action, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 
 PATIENCE: Mapping[Obstacle, timedelta] = {
@@ -45,12 +45,12 @@ def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
         yield Unseen(name="no_updates")
 
 
-def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Concern:
+def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
     worst, found = max(nodes.items(), key=lambda one: len(_failing(one[1])))
     checks = [check_obstacle(worst, found)]
     if found.repository_errors and found.apt_errors:
         checks.append(check_obstacle(worst, evolve(found, repository_errors=())))
-    return Concern(
+    return Alert(
         name="no_updates",
         subject=obstacle,
         message=f"{listed(list(nodes))} cannot get all updates. {' '.join(one.message for one in checks)}",
@@ -78,7 +78,7 @@ def of_support(reports: Collection[NodeReport], at: datetime) -> Iterator[Findin
     for support in dict.fromkeys(filter(None, supports.values())):
         names = [name for name, one in supports.items() if one == support]
         if support.has_ended(at):
-            yield Concern(
+            yield Alert(
                 name="support",
                 subject=str(support.major),
                 message=support.message(listed(names)),

@@ -10,7 +10,7 @@ from provd.domain.updates.kernels import Pin, oldest_first
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt.checks import BOOT, KERNEL_BYTES, PACKAGES, RESERVE
 from provd.host_os.kernels import pins
-from provd.monitoring.health.alerts import Action, Concern, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import Action, Alert, Finding, Unseen, on_page
 from provd.monitoring.health.nodes import states
 from provd.store.database import Db
 from provd.store.monitoring import node_readings
@@ -42,7 +42,7 @@ def _findings(db: Db) -> Iterator[Finding]:
         yield from of_old_kernels(host, last.updates)
 
 
-def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
+def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
     """Only the first kernel after a failed one is news: an accepted pin is meant to hold the others back."""
     facts = {pin.kernel}
     if pin.newer not in failed:
@@ -54,7 +54,7 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
         action = on_page(host, "Try the newest kernel…", "restart --unpin-kernel", "#unpin")
     else:
         action = on_page(host, "Update…", "update", "#update")
-    return Concern(
+    return Alert(
         name=PINNED,
         message=pins.describe(host.hostname, pin, failed),
         action=evolve(action, advice=pins.advise(pin, failed)),
@@ -64,7 +64,7 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
     )
 
 
-def of_old_kernels(host: Host, found: Updates) -> Iterator[Concern]:
+def of_old_kernels(host: Host, found: Updates) -> Iterator[Alert]:
     count = len(found.old_kernels)
     tight = [one for one in found.space if one.free < ROOM.get(one.path, 0)]
     if count < (1 if tight else MANY) or all(one.free >= AMPLE.get(one.path, 0) for one in found.space):
@@ -74,7 +74,7 @@ def of_old_kernels(host: Host, found: Updates) -> Iterator[Concern]:
     if tight:
         first = " ".join(found.old_kernels[0].packages)
         advice += f" If it lacks the room, run `dpkg --purge {first}` on the node first."
-    yield Concern(
+    yield Alert(
         name=OLD,
         message=f"{host.hostname} has {counted(count, 'old kernel')} that it does not need{room}.",
         action=on_page(host, "Update…", "update --no-restart", "#update", advice),

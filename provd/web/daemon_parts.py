@@ -29,7 +29,7 @@ from provd.config.server_types import ServerTypes
 from provd.host_os.config_backup.daily import RegularSnapshots
 from provd.host_os.config_backup.read_node import OldSystem
 from provd.host_os.config_backup.reading import SavedFiles
-from provd.monitoring.health.alerting import Judge
+from provd.monitoring.health.alerting import Alerting
 from provd.monitoring.health.watch import NodeWatch
 from provd.monitoring.notifications.notifier import Notifier
 from provd.operations.progress.deadlines import HostDeadlines
@@ -115,7 +115,7 @@ class Parts:
     node_machines: NodeMachines
     cluster_monitor: ClusterMonitor
     node_watch: NodeWatch
-    judge: Judge
+    judge: Alerting
     forecasts: Forecasts
     cluster_access: ClusterAccess
     own_token: OwnToken

@@ -8,19 +8,17 @@ from browser.homelab import open_homelab
 from browser.pages import open_page
 from endtoend.world import patch_daemons
 from monitoring.notifications.receivers import WebServer
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 from provd.web.monitoring import health
 
 
 def with_concerns(patch):
-    lasting = partial(Concern, name="pinned", action=CHECK_CLUSTER, can_accept=True)
+    lasting = partial(Alert, name="pinned", action=CHECK_CLUSTER, can_accept=True)
     patch.setattr(
         health,
         "findings_of",
         lambda _: [
-            Concern(
-                name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True
-            ),
+            Alert(name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True),
             *(
                 lasting(subject=name, message=f"{name} is pinned to an old kernel.")
                 for name in ("pve1", "pve2")

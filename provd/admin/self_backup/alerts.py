@@ -9,7 +9,7 @@ from provd.admin.self_backup.parts import Recovery
 from provd.admin.self_backup.survival import check_copies, is_recent, overdue
 from provd.domain.activity import Event
 from provd.domain.checks import Check
-from provd.monitoring.health.alerts import Action, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import Action, Alert, Finding, Unseen
 from provd.store.admin.self_backup import Kind
 from provd.store.database import now
 
@@ -31,14 +31,14 @@ def of_copies(recovery: Recovery) -> Iterator[Finding]:
     if check is None:
         return
     if copies.lockout.is_locked_out:  # It has an event of its own.
-        yield from (_concern(check), Unseen(name=NAME))
+        yield from (_alert(check), Unseen(name=NAME))
     elif state.is_outdated:
-        found = _concern(check, "outdated", Event.CONCERN_BEGAN)
+        found = _alert(check, "outdated", Event.CONCERN_BEGAN)
         yield from (evolve(found, is_urgent=True, grace=timedelta()), Unseen(name=NAME))
     else:
         gaps = list(_gaps(recovery)) if copies.key is not None and (has_cluster or state.directory) else []
-        if has_cluster and not any(isinstance(one, Concern) and one.check == check for one in gaps):
-            yield evolve(_concern(check, event=Event.CONCERN_BEGAN), grace=LONG_GRACE)
+        if has_cluster and not any(isinstance(one, Alert) and one.check == check for one in gaps):
+            yield evolve(_alert(check, event=Event.CONCERN_BEGAN), grace=LONG_GRACE)
         yield from gaps
 
 
@@ -48,15 +48,15 @@ def _gaps(recovery: Recovery) -> Iterator[Finding]:
         return
     failing = frozenset(one.name for one in places if one.has_failed)
     if overdue(state, places, at):
-        yield evolve(_concern(check, "overdue", Event.RECOVERY_OVERDUE), facts=failing)
+        yield evolve(_alert(check, "overdue", Event.RECOVERY_OVERDUE), facts=failing)
         yield Unseen(name=NAME, subject="failing")
     elif failing:
         # A NAS may sleep each night, and gets its copy when it wakes.
         lasting = failing - {one.name for one in places if one.kind is Kind.DIRECTORY and is_recent(one, at)}
-        yield evolve(_concern(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
+        yield evolve(_alert(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
 
 
-def _concern(check: Check, subject: str = "", event: Event | None = None) -> Concern:
-    return Concern(
+def _alert(check: Check, subject: str = "", event: Event | None = None) -> Alert:
+    return Alert(
         name=NAME, subject=subject, message=check.message, action=OPEN, check=check, event=event, grace=GRACE
     )

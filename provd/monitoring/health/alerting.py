@@ -18,7 +18,7 @@ from provd.domain.alarms import Acceptance, Alarm
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import Conflict, NotFound, StoreUnavailable
 from provd.domain.health import AT_WORK, Contact
-from provd.monitoring.health.alerts import Concern, Finding, Unseen
+from provd.monitoring.health.alerts import Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.store import hosts
 from provd.store.background_jobs.registry import ScheduledJob
@@ -54,7 +54,7 @@ class Transition(Enum):
 _BAD = (Transition.BEGINS, Transition.WORSE)
 
 
-class Judge:
+class Alerting:
     def __init__(self, fleet: Fleet, reports: Callable[[], Mapping[str, NodeReport]]) -> None:
         self._fleet = fleet
         self._reports = reports
@@ -75,7 +75,7 @@ class Judge:
     async def judge(self, find: Callable[[], Sequence[Finding]]) -> None:
         async with self._lock:
             findings, at = find(), trio.current_time()
-            concerns = {one.id: one for one in findings if isinstance(one, Concern)}
+            concerns = {one.id: one for one in findings if isinstance(one, Alert)}
             turns = self._turns(concerns, [one for one in findings if isinstance(one, Unseen)])
             self._since = {one: self._since.get(one, at) for one in turns}
             alarms, notes = dict(self._alarms), []
@@ -112,7 +112,7 @@ class Judge:
                 await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
 
     def _turns(
-        self, concerns: Mapping[str, Concern], unseen: Sequence[Unseen]
+        self, concerns: Mapping[str, Alert], unseen: Sequence[Unseen]
     ) -> Iterator[tuple[str, Transition]]:
         """How the concerns differ from what the owner knows."""
         reports = self._reports()
@@ -141,12 +141,12 @@ class Judge:
     def has_accepted(self) -> bool:
         return any(one.accepted for one in self._alarms.values())
 
-    def acceptance_of(self, concern: Concern) -> Acceptance | None:
+    def acceptance_of(self, concern: Alert) -> Acceptance | None:
         """None also if it is worse than what was accepted."""
         alarm = self._alarms.get(concern.id)
         return alarm.accepted if alarm is not None and _facts(concern) <= alarm.facts else None
 
-    def standing(self, concerns: Sequence[Concern]) -> list[NewActivity]:
+    def standing(self, concerns: Sequence[Alert]) -> list[NewActivity]:
         """What was notified and is not known to be solved, for a target that has missed it."""
         found = {key: self._warning(key, one) for key, one in self._alarms.items() if one.accepted is None}
         for one in concerns:
@@ -155,7 +155,7 @@ class Judge:
                 found[one.id] = self._warning(one.id, _alarm(one), one.event)
         return list(found.values())
 
-    async def accept(self, key: str, concerns: Sequence[Concern], by: str) -> None:
+    async def accept(self, key: str, concerns: Sequence[Alert], by: str) -> None:
         """Raises `NotFound`, `Conflict` and `StoreUnavailable`."""
         if (concern := next((one for one in concerns if one.id == key), None)) is None:
             raise NotFound(f"nothing with the ID {key[:80]!r} needs attention. See `provd attention list`")
@@ -210,7 +210,7 @@ def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Ch
         change.note(note)
 
 
-def _grace_seconds(concern: Concern, turn: Transition) -> float:
+def _grace_seconds(concern: Alert, turn: Transition) -> float:
     if turn is Transition.WORSE and concern.grace_if_worse is not None:
         return concern.grace_if_worse.total_seconds()
     return concern.grace.total_seconds()
@@ -222,13 +222,13 @@ def _explains_trouble(node: NodeReport) -> bool:
     return is_missed or node.health.status in AT_WORK
 
 
-def _facts(concern: Concern) -> frozenset[str]:
+def _facts(concern: Alert) -> frozenset[str]:
     """It is also worse when it becomes urgent, or can no longer be accepted."""
     grades = {"is urgent": concern.is_urgent, "must be solved": not concern.can_accept}
     return concern.facts | {grade for grade, applies in grades.items() if applies}
 
 
-def _alarm(concern: Concern) -> Alarm:
+def _alarm(concern: Alert) -> Alarm:
     return Alarm(
         name=concern.name,
         subject=concern.subject,

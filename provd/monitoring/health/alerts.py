@@ -32,7 +32,7 @@ class Action:
 
 
 @frozen(kw_only=True)
-class Concern:
+class Alert:
     name: str
     """Stable, for programs: `offline`, `degraded`."""
     message: str
@@ -84,7 +84,7 @@ class Unseen:
         return is_meant and (self.fact is None or self.fact in alarm.facts)
 
 
-Finding = Concern | Unseen
+Finding = Alert | Unseen
 
 
 CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")
@@ -190,7 +190,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
         is_told = any(one.announced for one in readings) and Status.MAINTENANCE not in away
         event = None if is_told else Event.CONCERN_BEGAN
         action = _way_to_quorum(reports)
-        yield Concern(name="quorum", message=message, action=action, is_urgent=True, event=event)
+        yield Alert(name="quorum", message=message, action=action, is_urgent=True, event=event)
     elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
         yield Unseen(name="quorum")
 
@@ -203,7 +203,7 @@ def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
             yield Unseen(name="outdated_move", subject=report.name)
             continue
         action = on_page(report.host, "Go back to the old disk", "move")
-        yield Concern(
+        yield Alert(
             name="outdated_move",
             message=f"{report.name} runs again, so its prepared move is outdated.",
             action=evolve(action, command=f"{action.command} --back"),
@@ -218,12 +218,12 @@ def _despite_maintenance(report: NodeReport) -> NodeReport:
     return report
 
 
-def outdated(reason: str) -> Concern:
+def outdated(reason: str) -> Alert:
     message = f"provd still watches the nodes, but cannot save what it sees: {reason}."
-    return Concern(name="outdated", message=message, action=CHECK_PROVD, is_urgent=True)
+    return Alert(name="outdated", message=message, action=CHECK_PROVD, is_urgent=True)
 
 
-def _of_node(report: NodeReport) -> Concern:
+def _of_node(report: NodeReport) -> Alert:
     host, reading, status = report.host, report.reading, report.health.status
     if reading.contact is not Contact.ONLINE:
         action = way_back(host, reading, was_rescued=report.was_rescued, warning=report.warning)
@@ -234,7 +234,7 @@ def _of_node(report: NodeReport) -> Concern:
     # The watch notifies a node that is missing or degraded.
     is_unread = reading.contact is Contact.ONLINE and status is Status.UNKNOWN
     is_removed = reading.contact is Contact.UNLISTED and reading.announced is None
-    return Concern(
+    return Alert(
         name=status,
         subject=report.name,
         can_accept=is_unread,
@@ -248,15 +248,15 @@ def _of_node(report: NodeReport) -> Concern:
     )
 
 
-def _of_all(reports: Collection[NodeReport]) -> Concern:
+def _of_all(reports: Collection[NodeReport]) -> Alert:
     """The node that was saved last has the newest configuration of the cluster."""
     first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
     warning = " ".join(one.warning for one in reports if one.warning)
     action = way_back(first.host, first.reading, warning=warning)
     if first.reading.contact is Contact.UNKNOWN:
         message = f"provd cannot check the nodes: {first.reading.refusal}."
-        return Concern(name=Status.UNKNOWN, message=message, action=action, report=first, event=None)
-    return Concern(
+        return Alert(name=Status.UNKNOWN, message=message, action=action, report=first, event=None)
+    return Alert(
         name=Status.OFFLINE,
         message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
         action=action,

@@ -12,7 +12,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.restore.kernel.drivers import LOADER
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
@@ -109,7 +109,7 @@ def of_boot_disks(reports: Collection[NodeReport]) -> Iterator[Finding]:
             message = f"The system of {name} is on redundant disks, but {lack}."
             # Names of disks change with a restart, so the facts only count them.
             facts = [f"at most {count}" for count in range(len(gap.bootable), gap.needed)]
-            yield Concern(
+            yield Alert(
                 name="boot_disks",
                 subject=name,
                 host=report.host,

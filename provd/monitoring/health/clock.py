@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 
 from provd.domain.checks import Check, Result
-from provd.monitoring.health.alerts import CHECK_PROVD, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
 
 
 def of_clock(check: Check, *, is_compared: bool) -> Iterator[Finding]:
     if not is_compared:
         yield Unseen(name="clock")
     elif check.result is Result.BLOCKED:
-        yield Concern(name="clock", message=check.message, action=CHECK_PROVD, check=check)
+        yield Alert(name="clock", message=check.message, action=CHECK_PROVD, check=check)

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
 
-from provd.monitoring.health.alerts import CHECK_PROVD, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
 from provd.store.background import report_failure
 from provd.store.database import now
 from provd.store.host_changes import Fleet
@@ -13,7 +13,7 @@ TASK = "the search for problems"
 LOG_EVERY = timedelta(minutes=5)
 """An open page searches every few seconds."""
 
-INCOMPLETE = Concern(
+INCOMPLETE = Alert(
     name="search",
     message=f"provd may miss problems, because one of its checks fails. `{log_command()}` has the error.",
     action=CHECK_PROVD,

@@ -11,7 +11,7 @@ from provd.domain.checks import Check, blocked
 from provd.domain.health import Status
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Action, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Action, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.system.installation import log_command
 
@@ -26,7 +26,7 @@ def of_background_jobs(
     standings: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
     """Only a success ends such a concern. `others` may already name the cause."""
-    known = {key for one in others if isinstance(one, Concern) for key in _explained_by(one)}
+    known = {key for one in others if isinstance(one, Alert) for key in _explained_by(one)}
     known |= {(one.job.name, one.subject) for one in standings if one.verdict is Verdict.OVERDUE}
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
@@ -46,7 +46,7 @@ def of_background_jobs(
             continue
         if one.record.error:
             errors.add(error)
-        yield _concern(one, by_name)
+        yield _alert(one, by_name)
 
 
 def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Finding]:
@@ -56,7 +56,7 @@ def of_operations(active: Collection[Operation], nodes: Collection[str], at: dat
             yield Unseen(name="stalled", subject=one.hostname)
         elif one.hostname in nodes and at - one.started_at >= LONGEST_OPERATION:
             # Without a host, because concerns of a busy host are not notified.
-            yield Concern(
+            yield Alert(
                 name="stalled",
                 subject=one.hostname,
                 message=f"Operation {one.id} has been running since {one.started_at:%Y-%m-%d}. "
@@ -71,12 +71,12 @@ def of_operations(active: Collection[Operation], nodes: Collection[str], at: dat
             )
 
 
-def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Concern]:
+def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Alert]:
     """Nothing else reports a node that dies in a maintenance, or that the owner forgets there."""
     for one in reports:
         since = one.reading.away_since
         if one.health.status is Status.MAINTENANCE and since is not None and at - since >= LONGEST_OPERATION:
-            yield Concern(
+            yield Alert(
                 name="long_maintenance",
                 subject=one.name,
                 message=f"{one.name} is in maintenance, and has not been online since {since:%Y-%m-%d}. "
@@ -88,7 +88,7 @@ def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Co
             )
 
 
-def _explained_by(concern: Concern) -> list[tuple[str, str]]:
+def _explained_by(concern: Alert) -> list[tuple[str, str]]:
     """Pairs of an entry of `covered_by` and a subject. A concern about several nodes has them as facts."""
     if concern.name in COMMON_CAUSES and concern.check is not None and not concern.check.blocks:
         return []  # A database that was deleted and written again stops nothing.
@@ -100,7 +100,7 @@ def vital_check(standing: JobStatus) -> Check:
     return blocked(standing.job.name, standing.gap, advice=_advice(standing.job))
 
 
-def _concern(standing: JobStatus, hosts: Mapping[str, Host]) -> Concern:
+def _alert(standing: JobStatus, hosts: Mapping[str, Host]) -> Alert:
     job, subject = standing.job, standing.subject
     host = hosts.get(subject) if job.of_nodes else None
     page = f"/hosts/{host.id}" if host is not None else "/cluster"
@@ -110,7 +110,7 @@ def _concern(standing: JobStatus, hosts: Mapping[str, Host]) -> Concern:
         command=job.command.format(subject=subject),
         advice=_advice(job, subject),
     )
-    concern = Concern(
+    concern = Alert(
         name=job.name,
         subject=subject,
         message=standing.gap,

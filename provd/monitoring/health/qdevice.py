@@ -10,7 +10,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.health import AT_WORK, Contact, QDevice, Vote, lost_votes
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.apt.replies import named_facts
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Finding, Unseen
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen
 from provd.monitoring.health.nodes import NodeReport
 from provd.system.ssh import Completed
 
@@ -49,7 +49,7 @@ def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterat
     if lost:
         check = missing_vote(lost)
         is_everywhere = lost.keys() >= seen.keys()
-        yield Concern(
+        yield Alert(
             name="qdevice",
             message=check.message,
             action=evolve(CHECK_CLUSTER, advice=check.advice),

@@ -6,16 +6,16 @@ from attrs import evolve
 
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.text.wording import listed
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 
 
-def of_servers(record: Servers) -> Iterator[Concern]:
+def of_servers(record: Servers) -> Iterator[Alert]:
     for guest in record.locked_in:
         advice = (
             f"Add a backup job that saves guest {guest.vmid} to a storage that needs neither a guest nor "
             "its node, and run it once."
         )
-        yield Concern(
+        yield Alert(
             name="own_backup",
             subject=str(guest.vmid),
             message=f"provd finds backups of guest {guest.label} only on {listed(sorted(guest.backups_on))}. "

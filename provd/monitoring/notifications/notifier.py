@@ -301,12 +301,12 @@ def document_of(news: News) -> Mapping[str, object]:
             "hostname": news.line.hostname,
             "host_id": news.line.host_id,
             "operation_id": news.line.operation_id,
-            "concern": _concern_of(news.line),
+            "concern": _alert_of(news.line),
         },
     }
 
 
-def _concern_of(line: Activity) -> Mapping[str, str] | None:
+def _alert_of(line: Activity) -> Mapping[str, str] | None:
     name, _, subject = line.concern.partition(":")
     change = "ended" if line.event in ENDS else "worse" if line.event == Event.CONCERN_WORSE else "began"
     return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None

@@ -6,7 +6,7 @@ from datetime import timedelta
 from provd.domain.hosts import HostId
 from provd.domain.recovery.failback import PendingUndo
 from provd.domain.text.wording import counted
-from provd.monitoring.health.alerts import Concern, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import Alert, Finding, Unseen, on_page
 from provd.store import hosts, operations
 from provd.store.database import Db
 from provd.store.recovery import failback
@@ -23,7 +23,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
         if guests:
             owed = [str(one.owed) for one in guests.values() if one.owed != PendingUndo()]
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
-            yield Concern(
+            yield Alert(
                 name="return",
                 message=" ".join([message, *owed]),
                 action=on_page(host, "Return the guests…", "return", "#return"),
@@ -34,7 +34,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
                 grace=_TO_ACT,
             )
         if spares := failback.spares(db, host.id):
-            yield Concern(
+            yield Alert(
                 name="old_volumes",
                 message=f"{name} keeps {counted(len(spares), 'old volume')} until you choose.",
                 action=on_page(host, "Choose…", "volumes", "#return"),

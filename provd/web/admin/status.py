@@ -19,7 +19,7 @@ from provd.web.admin.readiness import CHECKS, HEALTH
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
-from provd.web.monitoring.health import ClusterHealthView, as_check, cluster_health_view, concerns_of
+from provd.web.monitoring.health import ClusterHealthView, alerts_of, as_check, cluster_health_view
 from provd.web.recovery.forecast_views import RecoverySummaryView, summary_view
 from provd.web.updates.rollout import RenewalView, rollout_view
 
@@ -79,7 +79,7 @@ def _overdue(parts: Parts) -> list[Check]:
     names = {
         one.job.name for one in parts.fleet.background_jobs.standings() if one.verdict is Verdict.OVERDUE
     }
-    return [as_check(one) for one in concerns_of(parts) if one.name in names] if names else []
+    return [as_check(one) for one in alerts_of(parts) if one.name in names] if names else []
 
 
 def problems(parts: Parts, checks: Sequence[Callable[[Parts], Check | None]] = CHECKS) -> Sequence[Check]:
@@ -103,7 +103,7 @@ async def watch_health(parts: Parts) -> None:
 
 
 def status_view(parts: Parts) -> StatusView:
-    concerns = concerns_of(parts)
+    concerns = alerts_of(parts)
     shown = [one.check for one in concerns]
     postponed = postponed_checks(parts)
     own = [check for check in problems(parts) if check.name not in postponed]

@@ -6,7 +6,7 @@ from provd.domain.activity import NewActivity
 from provd.store.background import contained
 from provd.web.daemon_parts import Parts
 from provd.web.monitoring import heartbeat
-from provd.web.monitoring.health import concerns_of
+from provd.web.monitoring.health import alerts_of
 
 
 def connect_alarms(parts: Parts) -> None:
@@ -17,5 +17,5 @@ def connect_alarms(parts: Parts) -> None:
 def _standing(parts: Parts) -> list[NewActivity]:
     concerns = []
     with contained(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
-        concerns = concerns_of(parts)
+        concerns = alerts_of(parts)
     return [*parts.node_watch.standing(), *parts.judge.standing(concerns)]

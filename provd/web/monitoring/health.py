@@ -15,7 +15,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.monitoring.health import alerts
-from provd.monitoring.health.alerts import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, on_page
 from provd.monitoring.health.boot_disks import of_boot_disks
 from provd.monitoring.health.clock import of_clock
 from provd.monitoring.health.collect import search
@@ -99,7 +99,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_cluster_health() -> ClusterHealthView:
         """Show the health of each node, and what needs a person."""
-        return cluster_health_view(parts, concerns_of(parts))
+        return cluster_health_view(parts, alerts_of(parts))
 
     @routes.post("/api/health/accept")
     @endpoint
@@ -108,22 +108,22 @@ def blueprint(parts: Parts) -> Blueprint:
 
         It needs attention again only if it gets worse, or ends and begins again.
         """
-        await parts.judge.accept(body.id, _all_concerns(parts), g.actor)
-        return cluster_health_view(parts, concerns_of(parts))
+        await parts.judge.accept(body.id, _all_alerts(parts), g.actor)
+        return cluster_health_view(parts, alerts_of(parts))
 
     @routes.post("/api/health/reopen")
     @endpoint
     async def reopen_concern(body: ConcernRequest) -> ClusterHealthView:
         """No longer accept a condition."""
         await parts.judge.reopen(body.id, g.actor)
-        return cluster_health_view(parts, concerns_of(parts))
+        return cluster_health_view(parts, alerts_of(parts))
 
     return routes
 
 
-def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealthView:
+def cluster_health_view(parts: Parts, found: Sequence[Alert]) -> ClusterHealthView:
     return {
-        "attention": [concern_view(one) for one in found],
+        "attention": [alert_view(one) for one in found],
         "accepted": accepted_views(parts),
         "nodes": [health_view(one) for one in parts.node_watch.reports().values()],
     }
@@ -156,22 +156,22 @@ def findings_of(parts: Parts) -> list[Finding]:
     )
 
 
-def concerns_of(parts: Parts) -> list[Concern]:
+def alerts_of(parts: Parts) -> list[Alert]:
     """Those that the owner has not accepted."""
-    return [one for one in _all_concerns(parts) if parts.judge.acceptance_of(one) is None]
+    return [one for one in _all_alerts(parts) if parts.judge.acceptance_of(one) is None]
 
 
 def accepted_views(parts: Parts) -> list[ConcernView]:
-    found = _all_concerns(parts) if parts.judge.has_accepted else ()
-    return [concern_view(one, accepted) for one in found if (accepted := parts.judge.acceptance_of(one))]
+    found = _all_alerts(parts) if parts.judge.has_accepted else ()
+    return [alert_view(one, accepted) for one in found if (accepted := parts.judge.acceptance_of(one))]
 
 
-def _all_concerns(parts: Parts) -> list[Concern]:
-    found = [one for one in findings_of(parts) if isinstance(one, Concern)]
+def _all_alerts(parts: Parts) -> list[Alert]:
+    found = [one for one in findings_of(parts) if isinstance(one, Alert)]
     return sorted(found, key=lambda one: not one.is_urgent)
 
 
-def as_check(concern: Concern) -> Check:
+def as_check(concern: Alert) -> Check:
     """Never blocked: that would say that provd cannot work."""
     if concern.check is not None:
         return concern.check
@@ -191,13 +191,13 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
                 command=f"provd operation show {operation.id}",
             )
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
-            yield Concern(name=str(attention), message=message, action=action, host=host, event=None)
+            yield Alert(name=str(attention), message=message, action=action, host=host, event=None)
         elif operation is None and attention == "failed":
             yield parts.store.read(partial(_failed, host=host))
         elif attention == "leftovers":
             message = parts.store.read(partial(_what_is_left, host=host))
             action = on_page(host, "See what is left", "unfinished", "#leftovers")
-            yield Concern(name="leftovers", message=message, action=action, host=host, grace=_TO_FINISH)
+            yield Alert(name="leftovers", message=message, action=action, host=host, grace=_TO_FINISH)
         if operation is not None or attention in ("failed", "maintenance"):
             yield from (Unseen(name=name, subject=host.hostname) for name in ("leftovers", "guests"))
         if operation is None and (count := waiting.get(host.id)):
@@ -205,7 +205,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
                 f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
             )
             action = on_page(host, "Show the guests", "guests", "#guest-tasks")
-            yield Concern(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
+            yield Alert(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
 
 
 def _what_is_left(db: Db, host: Host) -> str:
@@ -235,10 +235,10 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
         yield Unseen(name="database")
     for name, check in checks.items():
         if check is not None and check.result is not Result.OK:
-            yield Concern(name=name, message=check.message, action=CHECK_PROVD, check=check)
+            yield Alert(name=name, message=check.message, action=CHECK_PROVD, check=check)
 
 
-def _failed(db: Db, host: Host) -> Concern:
+def _failed(db: Db, host: Host) -> Alert:
     kind = operations.last_kind(db, host.id)
     message = f"The last operation of {host.hostname} did not finish."
     action = on_page(host, "See why", "show")
@@ -250,10 +250,10 @@ def _failed(db: Db, host: Host) -> Concern:
         if cannot_be_added_again(db, host.id):
             advice = MARK_AS_READY
         action = on_page(host, "See why", "show", advice=advice)
-    return Concern(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
+    return Alert(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
 
-def concern_view(concern: Concern, accepted: Acceptance | None = None) -> ConcernView:
+def alert_view(concern: Alert, accepted: Acceptance | None = None) -> ConcernView:
     action, since = concern.action, concern.report.health.since if concern.report is not None else None
     return {
         "id": concern.id,

@@ -29,7 +29,7 @@ from provd.domain.operations import Kind, Outcome
 from provd.store import hosts, operations
 from provd.system import loop_delay
 from provd.web.daemon_parts import Parts
-from provd.web.monitoring.health import accepted_views, concerns_of
+from provd.web.monitoring.health import accepted_views, alerts_of
 from provd.web.recovery.metrics import forecast_metrics
 
 FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)
@@ -102,7 +102,7 @@ def about_health(parts: Parts) -> Iterator[Metric]:
         "node",
         {one.name: one.saved_at.timestamp() for one in reports if one.saved_at is not None},
     )
-    concerns = concerns_of(parts)
+    concerns = alerts_of(parts)
     yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns))
     each = GaugeMetricFamily(
         "provd_concern", "1 for a condition that needs a person, 0 if accepted.", labels=["name", "subject"]

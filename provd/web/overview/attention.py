@@ -10,7 +10,7 @@ from provd.domain.health import Contact
 from provd.domain.recovery.forecast.gaps import Gap
 from provd.domain.recovery.forecast.result import Severity
 from provd.domain.text.wording import counted, listed
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 from provd.monitoring.health.nodes import NodeReport
 from provd.web.admin import readiness
 from provd.web.admin.first_steps import guided_checks
@@ -44,7 +44,7 @@ class Row:
 
 
 def rows_of(
-    concerns: Sequence[Concern],
+    concerns: Sequence[Alert],
     gaps: Sequence[Gap],
     nodes: Mapping[str, NodeReport],
     guests: Mapping[str, NodeGuests],
@@ -60,7 +60,7 @@ def rows_of(
     if trouble and not any(map(_is_about_contact, concerns)):
         label, href = CHECK_CLUSTER.label, CHECK_CLUSTER.href
         found.append(Row(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
-    found += [_of_concern(one) for one in concerns if one.name not in _HAVE_CARDS]
+    found += [_of_alert(one) for one in concerns if one.name not in _HAVE_CARDS]
     found += _of_online_nodes(nodes, guests)
     found += [*faults, *(_of_gap(*one) for one in worst[len(first) :])]
     return sorted(
@@ -68,7 +68,7 @@ def rows_of(
     )
 
 
-def _is_about_contact(concern: Concern) -> bool:
+def _is_about_contact(concern: Alert) -> bool:
     report = concern.report
     return concern.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
 
@@ -99,7 +99,7 @@ def own_faults(parts: Parts) -> Iterator[Row]:
             )
 
 
-def _of_concern(concern: Concern) -> Row:
+def _of_alert(concern: Alert) -> Row:
     action = concern.action
     page, _, part = action.href.partition("#")
     return Row(

@@ -8,7 +8,7 @@ from provd.domain.recovery.forecast.gaps import gaps_of
 from provd.domain.recovery.forecast.result import Outcome, Severity
 from provd.domain.recovery.forecast.words import worst_outcomes
 from provd.domain.text.wording import capitalized, counted
-from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.nodes import NodeReport
 from provd.store.database import now
 from provd.store.guests import known_guests
@@ -43,7 +43,7 @@ class Overview:
     timeline: Timeline
 
 
-def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequence[Concern]) -> Overview:
+def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequence[Alert]) -> Overview:
     watch, monitor, at = parts.node_watch, parts.cluster_monitor, now()
     survey = monitor.last.survey if monitor.last is not None else None
     forecasts = parts.forecasts.current()

@@ -24,7 +24,7 @@ from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import RunningSystem, running_system
 from provd.web.json_views import View, health_view, operation_view, rfc3339
-from provd.web.monitoring.health import accepted_views, concerns_of
+from provd.web.monitoring.health import accepted_views, alerts_of
 from provd.web.overview.guests import NodeGuests
 from provd.web.overview.overview import overview_of
 from provd.web.provisioning.wipe import certificates
@@ -142,7 +142,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         renewal = rollout_view(parts) if (latest := parts.rollouts.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
         reports = dict(sorted(parts.node_watch.reports().items(), key=lambda pair: natural(pair[0])))
-        concerns = concerns_of(parts)
+        concerns = alerts_of(parts)
         overview = overview_of(parts, reports, concerns)
         outlines = [
             outline(

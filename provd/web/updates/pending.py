@@ -12,7 +12,7 @@ from provd.domain.hosts import Host
 from provd.domain.text.wording import counted, listed
 from provd.domain.updates.packages import Obstacle, Updates
 from provd.host_os.apt.checks import check_obstacle
-from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.nodes import NodeReport
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.kernel_alerts import of_pin
@@ -33,7 +33,7 @@ class Row:
     host: Host
     found: Updates
     checked_at: datetime
-    pin: Concern | None = None
+    pin: Alert | None = None
     warnings: Sequence[str] = ()
 
     @property

@@ -13,7 +13,7 @@ from provd.admin.self_backup.jobs import COPY_DIRECTORY
 from provd.admin.self_backup.parts import Recovery
 from provd.domain.activity import Event
 from provd.domain.background_jobs import JobStatus, Record, Verdict
-from provd.monitoring.health.alerts import Concern
+from provd.monitoring.health.alerts import Alert
 from provd.monitoring.health.overdue import of_background_jobs
 from provd.store.admin import self_backup
 from provd.store.admin.self_backup import Kind, Place
@@ -33,7 +33,7 @@ from provd.store.database import now, open_store
 )
 def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
     parts = recovery_with(tmp_path, days, place, is_outdated)
-    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Concern)} == expected
+    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Alert)} == expected
 
 
 async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, mock_clock):
@@ -67,4 +67,4 @@ def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, faili
         late = JobStatus(
             job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
         )
-        assert [isinstance(one, Concern) for one in of_background_jobs([late], [], others)] == [is_shown]
+        assert [isinstance(one, Alert) for one in of_background_jobs([late], [], others)] == [is_shown]

@@ -13,8 +13,8 @@ from provd.domain.activity import Event
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.health import Contact, Reading, Status
 from provd.domain.notifications import TOPICS
-from provd.monitoring.health.alerting import Judge
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Finding, Unseen, of_nodes
+from provd.monitoring.health.alerting import Alerting
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Finding, Unseen, of_nodes
 from provd.store import activity
 from provd.store.database import now
 from provd.store.monitoring import node_readings
@@ -23,7 +23,7 @@ from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import config_in, register
 
-PINNED = Concern(
+PINNED = Alert(
     name="pinned", message="It is pinned.", action=CHECK_CLUSTER, facts=frozenset("a"), can_accept=True
 )
 WORSE = evolve(PINNED, facts=frozenset("ab"))
@@ -34,7 +34,7 @@ class Lab:
         self.parts, self.clock, self.judge = parts, clock, parts.judge
 
     def restart(self) -> None:
-        self.judge = Judge(self.parts.fleet, self.parts.node_watch.reports)
+        self.judge = Alerting(self.parts.fleet, self.parts.node_watch.reports)
 
     async def lasts(self, *found: Finding, minutes: int = 10) -> list[str]:
         """The events that are notified meanwhile."""

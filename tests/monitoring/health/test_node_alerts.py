@@ -10,7 +10,7 @@ from monitoring.health.reports import AT, report
 from provd.domain.health import Contact, Health, QDevice, Status, Vote
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.monitoring.health import qdevice
-from provd.monitoring.health.alerts import Concern, Unseen, of_nodes
+from provd.monitoring.health.alerts import Alert, Unseen, of_nodes
 from provd.updates.alerts import of_support, of_updates
 
 REFUSED = Updates(repository_errors=("Failed to fetch https://enterprise.proxmox.com/x  401  Unauthorized",))
@@ -19,7 +19,7 @@ BROKEN = Updates(apt_errors=("dpkg has not finished pve-manager",))
 
 
 def kinds(findings):
-    return [one.id if isinstance(one, Concern) else Unseen for one in findings]
+    return [one.id if isinstance(one, Alert) else Unseen for one in findings]
 
 
 def after(answers, hours=6):

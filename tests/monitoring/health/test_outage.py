@@ -8,7 +8,7 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.last_guests import follow, whereabouts
 from provd.domain.health import Contact, QDevice, Vote
 from provd.domain.lifecycle import State
-from provd.monitoring.health.alerts import Concern, of_nodes
+from provd.monitoring.health.alerts import Alert, of_nodes
 from web.hosts.test_host_page import a_host
 
 
@@ -48,7 +48,7 @@ def test_a_running_node_forgets_a_guest_that_has_left():
 
 
 def commands(*nodes):
-    return {one.name: one.action.command for one in of_nodes(nodes) if isinstance(one, Concern)}
+    return {one.name: one.action.command for one in of_nodes(nodes) if isinstance(one, Alert)}
 
 
 def test_the_rescue_comes_before_the_replacement():
@@ -61,7 +61,7 @@ def test_the_rescue_comes_before_the_replacement():
 @pytest.mark.parametrize(("was_rescued", "part"), [(False, "#rescue"), (True, "#outage")])
 def test_the_alarm_opens_no_dialog_that_erases_while_guests_are_down(was_rescued, part):
     dead = evolve(report("pve2", contact=Contact.OFFLINE, guests=BEFORE), was_rescued=was_rescued)
-    [alarm] = (one for one in of_nodes([dead]) if isinstance(one, Concern))
+    [alarm] = (one for one in of_nodes([dead]) if isinstance(one, Alert))
     assert alarm.action.href.endswith(part)
 
 

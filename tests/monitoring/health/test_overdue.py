@@ -20,7 +20,7 @@ from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.notifications import TOPICS
 from provd.domain.updates.packages import Updates
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, Unseen
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, Unseen
 from provd.monitoring.health.overdue import LONGEST_OPERATION, of_background_jobs
 from provd.monitoring.health.self_checks import THREADS
 from provd.store import activity
@@ -150,12 +150,12 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
         return [type(one) for one in of_background_jobs(background_jobs.standings(), [host], others)]
 
     monkeypatch.setattr(PendingUpdates, "_ask", answer)
-    for expected in ([], [], [Unseen], [Concern]):
+    for expected in ([], [], [Unseen], [Alert]):
         await parts.pending_updates.ask(host)
         assert kinds() == expected
         await clock.run(DAY)
     assert kinds(
-        Concern(name="no_updates", message="", action=CHECK_CLUSTER, subject="401", facts=frozenset({"pve1"}))
+        Alert(name="no_updates", message="", action=CHECK_CLUSTER, subject="401", facts=frozenset({"pve1"}))
     ) == [Unseen]
     await parts.store.write(
         lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.OFFLINE)})
@@ -166,7 +166,7 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
     await parts.store.write(
         lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
     )
-    assert kinds() == [Concern]
+    assert kinds() == [Alert]
     await parts.pending_updates.ask_all([host])  # The advised command does this.
     assert kinds() == []
 

@@ -53,7 +53,7 @@ async def see(parts, **seen):
 
 
 def shown(parts):
-    return [one.id for one in health.concerns_of(parts)]
+    return [one.id for one in health.alerts_of(parts)]
 
 
 async def test_a_search_that_fails_is_notified_and_hides_or_solves_nothing(parts, told, clock, monkeypatch):
@@ -127,7 +127,7 @@ async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, tol
         return found
 
     assert await after(*[REFUSED] * 14) == [(BEGAN, "no_updates:subscription")]
-    await parts.judge.accept("no_updates:subscription", health.concerns_of(parts), "anna")
+    await parts.judge.accept("no_updates:subscription", health.alerts_of(parts), "anna")
     assert await after(answer, REFUSED) == []
     assert await after(*[answer] * 3) == [alarm]
 

@@ -21,7 +21,7 @@ from provd.recovery.forecast.service import FORECAST
 from provd.store import hosts
 from provd.store.background_jobs.scheduler import run_background_job
 from provd.store.recovery import forecast as forecasts
-from provd.web.monitoring.health import concerns_of
+from provd.web.monitoring.health import alerts_of
 from recovery.forecast.duty_lab import DAY, HOUR, MINUTE, guest, volume
 from recovery.forecast.duty_lab import lab as lab
 from web.conftest import parts as parts
@@ -112,7 +112,7 @@ async def test_a_failure_keeps_the_last_result_and_becomes_overdue(lab, clock, n
     assert (command(before).exit_code, command(after).exit_code) == (0, 1)
     serve(lab, nursery)
     await clock.run(2.2 * DAY, 60)
-    assert "no answer" in next(one.message for one in concerns_of(lab.parts) if one.name == "forecast")
+    assert "no answer" in next(one.message for one in alerts_of(lab.parts) if one.name == "forecast")
     assert lab.said() == []
 
 

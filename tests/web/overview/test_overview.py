@@ -12,14 +12,14 @@ from provd.domain.operations import Kind
 from provd.domain.recovery.forecast.result import Cause, Origin, Reason
 from provd.domain.steps import StepRow
 from provd.domain.updates.packages import UpdateReport, Updates
-from provd.monitoring.health.alerts import CHECK_CLUSTER, Concern, of_nodes
+from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert, of_nodes
 from provd.monitoring.health.history import NodeHistory
 from provd.store import operations, steps
 from provd.store.database import now
 from provd.store.monitoring import node_readings
 from provd.store.recovery import forecast
 from provd.store.updates import pending as updates
-from provd.web.monitoring.health import concerns_of
+from provd.web.monitoring.health import alerts_of
 from provd.web.navigation import counts
 from provd.web.overview import attention
 from provd.web.overview.answers import Answer, Tone
@@ -38,7 +38,7 @@ async def parts(tmp_path):
 
 
 def overview(parts):
-    return overview_of(parts, parts.node_watch.reports(), concerns_of(parts))
+    return overview_of(parts, parts.node_watch.reports(), alerts_of(parts))
 
 
 def chips(parts, node):
@@ -219,7 +219,7 @@ async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
 
 @pytest.mark.parametrize("name", ["guests", "leftovers", "paused"])
 async def test_unfinished_work_is_not_green(parts, name):
-    concern = Concern(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.fleet.host(2))
+    concern = Alert(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.fleet.host(2))
     assert overview_of(parts, parts.node_watch.reports(), [concern]).state.tone is Tone.WARNING
 
 
