@@ -55,10 +55,10 @@ from provd.config.provisioning import Config
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.archives import Archives
-from provd.host_os.config_backup.daily import RegularSnapshots
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.daily import DailyConfigBackups
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.reading import SavedFiles
-from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
 from provd.monitoring.health.alerting import Alerting
 from provd.monitoring.health.watch import NodeWatch
@@ -181,9 +181,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         )
         create = ClusterCreation(access, membership_lock, admin)
         profiles = HostProfiles(server_types)
-        snapshot_files = SnapshotFiles(store, seal)
+        config_backup_files = ConfigBackupFiles(store, seal)
         archives = Archives(config.paths.archives, seal, config.proxmox.archive_limit)
-        old_system = OldSystem(admin, connection, store, profiles, snapshot_files, archives)
+        old_system = SystemReader(admin, connection, store, profiles, config_backup_files, archives)
         old_machines = OldMachines(node_machines, power, lambda: (config.proxmox.api_port, config.ssh.port))
         manual_install_reader = ManualInstallReader(config, server_types, store)
         rescue_reader = RescueReader(old_system, old_machines)
@@ -350,7 +350,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 onto=manual_install_reader,
             )
             forecaster = Forecaster(replacement_reader, rescue_reader, recovery.copies)
-            snapshots = RegularSnapshots(
+            snapshots = DailyConfigBackups(
                 fleet=fleet, access=access, old_system=old_system, is_on=config.proxmox.snapshots
             )
             parts = Parts(
@@ -431,7 +431,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 protection=protection,
                 old_system=old_system,
-                saved_files=SavedFiles(snapshot_files, archives),
+                saved_files=SavedFiles(config_backup_files, archives),
                 passwords=passwords,
                 cluster_connection=connection,
                 cluster_monitor=monitor,

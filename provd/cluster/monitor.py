@@ -65,7 +65,7 @@ SURVEY = BackgroundJob(
 
 
 @frozen(kw_only=True)
-class ClusterSnapshot:
+class ClusterReport:
     at: datetime
     survey: Survey | None
     failure: str
@@ -97,7 +97,7 @@ class ClusterMonitor:
     ) -> None:
         """`learn` is called after each periodic check."""
         self._learn = learn
-        self.last: ClusterSnapshot | None = None
+        self.last: ClusterReport | None = None
         self.lock = trio.Lock()
         """Held during each check."""
         self._access = access
@@ -174,7 +174,7 @@ class ClusterMonitor:
             before = changing
             await changed.wait()
 
-    async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
+    async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
         """Run `examine` and report changes in the activity log."""
         snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
         await self._report(snapshot)
@@ -189,7 +189,7 @@ class ClusterMonitor:
                 await self._fleet.change(lambda change: final_backup.forget_outdated(change.db, guests))
         return snapshot
 
-    async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
+    async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
         """Check the cluster, and with `check_ssh` also SSH on every member. Waits for a running check.
 
         Safe to cancel.
@@ -216,7 +216,7 @@ class ClusterMonitor:
             checks = judge(self._access.section, access, settled, failure, at, lost)
             if self._access.exists and self._access.created is None and not self.can_check:
                 checks.append(await self._check_fingerprint())
-            self.last = ClusterSnapshot(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
+            self.last = ClusterReport(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
             self._fleet.page_signal.notify()
             return self.last
 
@@ -252,7 +252,7 @@ class ClusterMonitor:
                 return None, str(exc)
         return None, f"it did not respond within {SURVEY_SECONDS:.0f} s"
 
-    async def _report(self, snapshot: ClusterSnapshot) -> None:
+    async def _report(self, snapshot: ClusterReport) -> None:
         """Add an activity row for each problem that appeared or ended since the last check."""
         if snapshot.settled is not None:
             found = dict(troubles(snapshot.settled))
@@ -338,7 +338,7 @@ class SnapshotView(TypedDict):
     checks: Sequence[CheckView]
 
 
-def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[KnownNode]) -> SnapshotView:
+def snapshot_view(snapshot: ClusterReport | None, remembered: Sequence[KnownNode]) -> SnapshotView:
     """For the API and `provd cluster check -o json`. Unknown values are None."""
     survey = snapshot.survey if snapshot is not None else None
     cluster = survey.cluster if survey is not None else None

@@ -22,7 +22,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.domain.recovery.last_node import Revival
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.restore.plan import Plan
 from provd.operations.progress.deadlines import HostDeadlines
@@ -72,7 +72,7 @@ class Services:
     join: ClusterJoin
     create: ClusterCreation
     profiles: HostProfiles
-    old_system: OldSystem
+    old_system: SystemReader
     old_machines: OldMachines
     rescue_reader: RescueReader
     replication: ReplicationGuard

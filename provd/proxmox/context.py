@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.config_backup import Membership, Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup, Membership
 from provd.domain.errors import Incomplete
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
@@ -44,7 +44,7 @@ class OperationContext:
         return self.operation.host_id
 
     @property
-    def snapshot(self) -> Snapshot | None:
+    def snapshot(self) -> ConfigBackup | None:
         """The one to restore: the pinned one. An operation that installs nothing can also use the latest."""
         pinned = self.fleet.store.read(lambda db: config_backup.pinned(db, self.host_id))
         if pinned is None and self.operation.kind in (Kind.PROFILE, Kind.REPAIR):

@@ -26,8 +26,8 @@ from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.monitor import ClusterMonitor
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
-from provd.host_os.config_backup.daily import RegularSnapshots
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.daily import DailyConfigBackups
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.reading import SavedFiles
 from provd.monitoring.health.alerting import Alerting
 from provd.monitoring.health.watch import NodeWatch
@@ -105,10 +105,10 @@ class Parts:
     decommission_starter: DecommissionStarter
     replace_starter: ReplaceStarter
     rescues: Rescues
-    snapshots: RegularSnapshots
+    snapshots: DailyConfigBackups
     wipe_starter: WipeStarter
     protection: Protection
-    old_system: OldSystem
+    old_system: SystemReader
     saved_files: SavedFiles
     passwords: ClusterPasswords
     cluster_connection: ClusterConnection

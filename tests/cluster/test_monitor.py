@@ -17,7 +17,7 @@ from deploy.lab.cluster import Cluster
 from deploy.lab.homelab import free_port
 from example_config import cluster_access
 from provd.cli.output import check_lines
-from provd.cluster.monitor import ClusterMonitor, ClusterSnapshot, snapshot_view
+from provd.cluster.monitor import ClusterMonitor, ClusterReport, snapshot_view
 from provd.config.provisioning import SshSection
 from provd.domain.checks import Check, Result, checks_view
 from provd.proxmox.api.logins import Logins
@@ -49,7 +49,7 @@ class Lab:
     def told(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
 
-    async def look(self) -> ClusterSnapshot:
+    async def look(self) -> ClusterReport:
         return await self.watch.look()
 
 
@@ -72,7 +72,7 @@ async def open_lab(directory: Path) -> AsyncIterator[Lab]:
             yield Lab(cluster, store, open_watch(), open_watch)
 
 
-def of(look: ClusterSnapshot, check: str) -> list[Check]:
+def of(look: ClusterReport, check: str) -> list[Check]:
     return [each for each in look.checks if each.name == check]
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from quart import Response
 
-from provd.cluster.monitor import ClusterSnapshot
+from provd.cluster.monitor import ClusterReport
 from provd.domain.activity import Level, NewActivity
 from provd.domain.cluster.cluster import Cluster, Node, Survey
 from provd.domain.errors import Reason
@@ -97,7 +97,7 @@ async def host_in(
     return await parts.fleet.change(lead)
 
 
-def snapshot_of(*members: str) -> ClusterSnapshot:
+def snapshot_of(*members: str) -> ClusterReport:
     """The last check of a healthy cluster, in which only its members are known."""
     at = datetime(2026, 3, 1, 12, tzinfo=UTC)
     nodes = tuple(Node(name=name, nodeid=number, online=True) for number, name in enumerate(members, start=1))
@@ -115,7 +115,7 @@ def snapshot_of(*members: str) -> ClusterSnapshot:
         ceph_nodes=None,
         certificates=(),
     )
-    return ClusterSnapshot(at=at, survey=survey, failure="", checks=[])
+    return ClusterReport(at=at, survey=survey, failure="", checks=[])
 
 
 def active(parts: Parts) -> list[Operation]:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from attrs import field, frozen
 
 from provd.domain.checks import Check, ok, warning
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, OtherSealingKey, StoreError
 from provd.store.admin import settings as stored
 from provd.store.baremetal import power
@@ -66,7 +66,7 @@ class SealedValues:
             advice="Check the disk of provd's machine, and run `provd host saved-settings HOST --take`.",
         )
 
-    def _has_other_key(self, db: Db, history: Sequence[Snapshot]) -> bool:
+    def _has_other_key(self, db: Db, history: Sequence[ConfigBackup]) -> bool:
         """Of the newest one. Earlier releases did not record the key, so there an older one has to tell."""
         for snapshot in history:
             if snapshot.tree is None:

@@ -12,7 +12,7 @@ from provd.domain.errors import ClusterFailed, Conflict, NotFound
 from provd.domain.guests.guest_orders import finding_of, is_open
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read.probe import ClusterView, run_on
 from provd.recovery.replace.collect import dead_node
 from provd.store import hosts, operations
@@ -47,7 +47,7 @@ def known_guests(db: Db, host_id: HostId) -> Collection[int]:
 @frozen(eq=False)
 class TaskList:
     fleet: Fleet
-    old_system: OldSystem
+    old_system: SystemReader
 
     async def refresh(self, host_id: HostId, *, adds: bool) -> None:
         """With `adds`, the guests of a member that is offline get on the list.

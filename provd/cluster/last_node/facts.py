@@ -11,7 +11,7 @@ from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.storage.location import backups_in, locate
 from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.domain.guests.recovery_options import (
@@ -29,7 +29,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration, listed
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_part
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.store import hosts
@@ -57,7 +57,7 @@ class LastNode:
 
 
 async def read_last_node(
-    old_system: OldSystem, machines: OldMachines, host: Host, wanted: int | None
+    old_system: SystemReader, machines: OldMachines, host: Host, wanted: int | None
 ) -> LastNode | None:
     """With the /etc/pve of the snapshot `wanted`, else the newest of any node. None: none can be read."""
     read, passed_over = old_system.store.read, ""
@@ -85,7 +85,7 @@ async def read_last_node(
     return None
 
 
-async def _newer_files(old_system: OldSystem, chosen: Snapshot) -> ClusterFiles | None:
+async def _newer_files(old_system: SystemReader, chosen: ConfigBackup) -> ClusterFiles | None:
     for _, snapshot in old_system.store.read(lambda db: _candidates(db, None)):
         if snapshot.id == chosen.id:
             break
@@ -111,13 +111,13 @@ def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
     yield from (f"the storage {name}" for name in sorted(newer.storages.keys() - chosen.storages.keys()))
 
 
-def _why_not(snapshot: Snapshot, files: ClusterFiles | None, host: Host) -> str:
+def _why_not(snapshot: ConfigBackup, files: ClusterFiles | None, host: Host) -> str:
     if files is None:
         return f"The newer saved settings {snapshot.id} have none that can be read."
     return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
 
 
-async def open_cluster_files(old_system: OldSystem, snapshot: Snapshot) -> ClusterFiles | None:
+async def open_cluster_files(old_system: SystemReader, snapshot: ConfigBackup) -> ClusterFiles | None:
     """None: the snapshot has none that can be read."""
     try:
         files = cluster_part(await old_system.snapshots.open(snapshot))
@@ -128,7 +128,7 @@ async def open_cluster_files(old_system: OldSystem, snapshot: Snapshot) -> Clust
     return ClusterFiles(files) if files is not None else None
 
 
-def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, Snapshot]]:
+def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, ConfigBackup]]:
     """The newest comes first. A host's newest snapshot counts from when it was last confirmed."""
     found = []
     for host in hosts.everyone(db):

@@ -82,7 +82,7 @@ class NodeFacts:
 
 
 @frozen(kw_only=True)
-class Snapshot:
+class ConfigBackup:
     id: int
     operation_id: OperationId | None
     """The operation that took it."""

@@ -7,7 +7,7 @@ from attrs import field, frozen
 
 from provd.domain.background_jobs import BackgroundJob, Record
 from provd.host_os.config_backup.archives import Archives
-from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.store import hosts, operations
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import Db, now
@@ -33,7 +33,7 @@ LOOK_SECONDS = 1.0
 
 @frozen(eq=False)
 class Upkeep:
-    snapshots: SnapshotFiles
+    snapshots: ConfigBackupFiles
     archives: Archives
     clock_doubt: Callable[[], Awaitable[str]]
     _seen: set[tuple[str, int]] = field(init=False, factory=set)

@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
-from provd.domain.cluster.config_backup import SAVING, Membership, NodeFacts, Snapshot
+from provd.domain.cluster.config_backup import SAVING, ConfigBackup, Membership, NodeFacts
 from provd.domain.errors import (
     ClusterFailed,
     Conflict,
@@ -30,7 +30,7 @@ from provd.host_os.config_backup.etc_pve.save import (
     read_cluster_files,
     with_cluster_files,
 )
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Files
 from provd.host_os.restore.address import address_of
@@ -48,10 +48,10 @@ from provd.store.monitoring import node_readings
 
 
 @frozen(kw_only=True, eq=False)
-class RegularSnapshots:
+class DailyConfigBackups:
     fleet: Fleet
     access: ClusterAccess
-    old_system: OldSystem
+    old_system: SystemReader
     is_on: bool = True
 
     def __attrs_post_init__(self) -> None:
@@ -184,7 +184,7 @@ class RegularSnapshots:
 
     async def _compare(
         self, host_id: HostId, system: Settings, cluster: Files, facts: NodeFacts
-    ) -> tuple[Snapshot | None, list[str], list[str]]:
+    ) -> tuple[ConfigBackup | None, list[str], list[str]]:
         """The newest readable regular snapshot, the changes since then, and the lost essential files."""
         history = self.fleet.store.read(lambda db: config_backup.history(db, host_id))
         regular = [one for one in history if one.is_regular]
@@ -210,7 +210,7 @@ class RegularSnapshots:
         return None, unread or ["for the first time"], []
 
 
-async def read_running_node(old_system: OldSystem, host: Host) -> tuple[Settings, Files, NodeFacts]:
+async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Settings, Files, NodeFacts]:
     """With /etc/pve. The caller sets the deadline. Raises `OutsideFailed`."""
     admin = old_system.admin
     node = (await admin.cluster(None)).node(host.hostname)
@@ -237,7 +237,7 @@ def _own(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]:
     return tuple(sorted(at_home | unfinished_steps.guests(db, host.id).keys()))
 
 
-def _loss(host: Host, lost: Sequence[str], before: Snapshot) -> NewActivity:
+def _loss(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:
     message = (
         f"{host.hostname} has lost essential files: {shown(lost)}. "
         f"provd keeps the saved settings {before.id}, which have them"

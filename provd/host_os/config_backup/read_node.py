@@ -3,7 +3,7 @@
 from attrs import evolve, frozen
 
 from provd.domain.activity import Event
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.provisioning.disk_options import DEFAULT_LVM
@@ -15,7 +15,7 @@ from provd.host_os.config_backup.collect import Detail, read_settings
 from provd.host_os.config_backup.etc_pve.save import own_part
 from provd.host_os.config_backup.from_api import read_report
 from provd.host_os.config_backup.saved_system import Settings
-from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
 from provd.host_os.profile.current_settings import Present, read_present
 from provd.host_os.restore import network
@@ -28,14 +28,14 @@ from provd.store.database import Store
 
 
 @frozen
-class OldSystem:
+class SystemReader:
     """The system that a rebuild erases."""
 
     admin: ClusterAdmin
     connection: ClusterConnection
     store: Store
     profiles: HostProfiles
-    snapshots: SnapshotFiles
+    snapshots: ConfigBackupFiles
     archives: Archives
 
     async def present(self, host: Host) -> Present:
@@ -44,7 +44,7 @@ class OldSystem:
         async with self.admin.open_node(host.hostname) as session:
             return await read_present(session.run, host.options)
 
-    async def settings(self, context: OperationContext, snapshot: Snapshot | None) -> Settings | None:
+    async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> Settings | None:
         """The files of a snapshot. None: it has none. Raises `Incomplete` if they cannot be read."""
         if snapshot is None or not snapshot.has_archive:
             return None
@@ -57,7 +57,7 @@ class OldSystem:
             message = f"the saved settings of the old system are {problem}"
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
-    async def open(self, snapshot: Snapshot) -> Settings:
+    async def open(self, snapshot: ConfigBackup) -> Settings:
         """Raises `StoreError` and `ProfileFailed`."""
         old = own_part(await self.snapshots.open(snapshot))
         return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)

@@ -9,18 +9,18 @@ from typing import Generic, TypeVar
 import trio
 from attrs import frozen
 
-from provd.domain.cluster.config_backup import Archive, Snapshot
+from provd.domain.cluster.config_backup import Archive, ConfigBackup
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import Host
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.archives import Archives
-from provd.host_os.config_backup.stored_files import SnapshotFiles
+from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.config_backup.tar import Entry, as_tar, gathered, gzipped, is_below
 from provd.store.host_os import config_backup as snapshots
 
 T = TypeVar("T")
 
-Saved = Archive | Snapshot
+Saved = Archive | ConfigBackup
 
 BATCH = 1000
 
@@ -50,10 +50,10 @@ class SavedFiles:
     earlier releases can also raise `ProfileFailed`.
     """
 
-    _snapshots: SnapshotFiles
+    _snapshots: ConfigBackupFiles
     _archives: Archives
 
-    def snapshots(self, host: Host) -> list[Snapshot]:
+    def snapshots(self, host: Host) -> list[ConfigBackup]:
         """Newest first."""
         return self._snapshots.store.read(lambda db: snapshots.history(db, host.id))
 

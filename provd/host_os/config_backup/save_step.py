@@ -5,7 +5,7 @@ from attrs import evolve
 
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, own_votes
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.config_backup import Membership, NodeFacts, Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup, Membership, NodeFacts
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED
@@ -23,7 +23,7 @@ CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
 CLEAN_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, choose a clean system."
 
 
-def begin_snapshot(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+def begin_config_backup(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
     """Save what the cluster says about a member. The step adds what the member itself says."""
     member, db = options.member, change.db
     assert member is not None
@@ -79,7 +79,7 @@ async def _take(context: Context) -> str:
     return older
 
 
-async def _is_usable(context: Context, snapshot: Snapshot) -> bool:
+async def _is_usable(context: Context, snapshot: ConfigBackup) -> bool:
     try:
         return await context.services.old_system.settings(context, snapshot) is not None
     except Incomplete:

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve, field, frozen
 
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup import paths, trees
@@ -22,7 +22,7 @@ from provd.system.keys import Seal
 
 
 @frozen(eq=False)
-class SnapshotFiles:
+class ConfigBackupFiles:
     store: Store
     seal: Seal
     _writing: trio.Lock = field(init=False, factory=trio.Lock)
@@ -37,7 +37,7 @@ class SnapshotFiles:
         async with self._writing:
             yield await trio.to_thread.run_sync(trees.write, Writer(self.store, self.seal), entries)
 
-    def entries(self, snapshot: Snapshot, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
+    def entries(self, snapshot: ConfigBackup, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`."""
         files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, snapshot.id))
         if isinstance(files, int):
@@ -45,7 +45,7 @@ class SnapshotFiles:
         else:
             yield from in_order(unpack(self.seal.open(*files)))
 
-    async def open(self, snapshot: Snapshot) -> Settings:
+    async def open(self, snapshot: ConfigBackup) -> Settings:
         """Verifies all content. Additions that are damaged are left out, and listed in `provd/damaged`.
 
         Snapshots share their content, so an older one would rarely have them.
@@ -61,12 +61,12 @@ class SnapshotFiles:
             await self._note_damage(snapshot)
         return system
 
-    async def _note_damage(self, snapshot: Snapshot) -> None:
+    async def _note_damage(self, snapshot: ConfigBackup) -> None:
         if snapshot.tree is not None and not snapshot.damaged:
             with suppress(StoreUnavailable):
                 await self.store.write(partial(content.set_damaged, tree=snapshot.tree, damaged=True))
 
-    def _load(self, snapshot: Snapshot) -> Settings:
+    def _load(self, snapshot: ConfigBackup) -> Settings:
         files, room, damaged = dict(self.entries(snapshot)), IN_MEMORY, {}
         for path, entry in sorted(files.items(), key=lambda item: item[1].size):
             try:

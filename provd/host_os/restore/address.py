@@ -10,7 +10,7 @@ from ipaddress import ip_address, ip_interface
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Node
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.hosts import Host, IPAddress, StaticAddress
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
@@ -30,7 +30,7 @@ class AddressChoice:
 
 
 def choose_address(
-    host: Host, system: Settings | None, snapshot: Snapshot | None, member: Node | None
+    host: Host, system: Settings | None, snapshot: ConfigBackup | None, member: Node | None
 ) -> AddressChoice:
     """`system` is from `snapshot`, or runs now. `member` is the node's present entry in the cluster."""
     option, used_at = host.options.address, host.address_used_at

@@ -204,7 +204,7 @@ class Preflight:
         """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
         survey = await self._ask(host, password, node_details=False)
         facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
-        facts = await self._restoration.add_snapshot_to(facts)
+        facts = await self._restoration.add_config_backup_to(facts)
         return evolve(
             facts, install_facts=await self.install_facts.read(host, facts.cluster, image, password)
         )

@@ -15,7 +15,7 @@ from provd.domain.baremetal.hardware import Disk, Hardware
 from provd.domain.baremetal.power import PowerDriver
 from provd.domain.baremetal.processors import Processor
 from provd.domain.checks import Check, blocked, warning
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
@@ -95,7 +95,7 @@ class Restoration:
     """Why provd could not read the old system."""
     last_saved: Settings | None = None
     """Of a node that provd cannot read now, and that gets nothing back."""
-    unused: Snapshot | None = None
+    unused: ConfigBackup | None = None
     """The saved settings of a node that the cluster no longer lists, if the rebuild ignores them."""
     plan: Plan | None = None
     forecast: Forecast | None = None

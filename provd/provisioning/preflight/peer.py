@@ -7,7 +7,7 @@ import trio
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.collect import Detail
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.provisioning.preflight.facts import Facts, Peer
 from provd.store import hosts
 from provd.store.host_os import config_backup
@@ -16,7 +16,7 @@ READ_SECONDS = 19.0
 MOST_OPENED = 3
 
 
-async def find_peer(old_system: OldSystem, facts: Facts, password: Secret | None) -> Peer | None:
+async def find_peer(old_system: SystemReader, facts: Facts, password: Secret | None) -> Peer | None:
     """One with a tag comes first, because the new system also tries to do without."""
     if facts.rest is None or facts.is_online or facts.own_network is not None:
         return None
@@ -31,7 +31,7 @@ async def find_peer(old_system: OldSystem, facts: Facts, password: Secret | None
     return Peer(name, None)
 
 
-async def _saved(old_system: OldSystem, names: set[str]) -> list[Peer]:
+async def _saved(old_system: SystemReader, names: set[str]) -> list[Peer]:
     newest = old_system.store.read(
         lambda db: {
             one.hostname: config_backup.latest(db, one.id)

@@ -9,14 +9,14 @@ from attrs import evolve, frozen
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Survey
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup import from_api
 from provd.host_os.config_backup.collect import Detail
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.profile import own_script
 from provd.host_os.restore import network
@@ -54,7 +54,7 @@ def _with_present_data(saved: Settings, present: Settings) -> Settings:
     )
 
 
-def _released_disks(db: Db, pinned: Snapshot | None) -> tuple[str, ...]:
+def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
     if pinned is None or pinned.operation_id is None or safeguards.of(db, pinned.operation_id).stayed is None:
         return ()
     selection = disk_selections.find(db, pinned.operation_id)
@@ -64,7 +64,7 @@ def _released_disks(db: Db, pinned: Snapshot | None) -> tuple[str, ...]:
 @frozen(eq=False)
 class RestorationReader:
     config: Config
-    old_system: OldSystem
+    old_system: SystemReader
 
     async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
         """`restore` None: as chosen for an unfinished rebuild, else the essentials."""
@@ -117,7 +117,7 @@ class RestorationReader:
         facts = evolve(facts, restoration=found)
         return evolve(facts, peer=await find_peer(self.old_system, facts, password))
 
-    async def add_snapshot_to(self, facts: Facts) -> Facts:
+    async def add_config_backup_to(self, facts: Facts) -> Facts:
         """For a running rebuild, which has saved the system already."""
         pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
         if pinned is None or not pinned.has_archive:
@@ -125,7 +125,9 @@ class RestorationReader:
         plan = self.old_system.plan(facts.host, await self.old_system.open(pinned), pinned.facts.restore)
         return evolve(facts, restoration=Restoration(plan=plan, links=pinned.facts.membership.links))
 
-    def _with_newest_address(self, facts: Facts, system: Settings | None, source: Snapshot | None) -> Facts:
+    def _with_newest_address(
+        self, facts: Facts, system: Settings | None, source: ConfigBackup | None
+    ) -> Facts:
         """In place of an option that provd only remembers."""
         if facts.host.address_used_at is None:
             return facts

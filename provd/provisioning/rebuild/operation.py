@@ -93,7 +93,7 @@ def _start(
     if options.member is not None:
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)
-        save_step.begin_snapshot(change, host, operation, options)
+        save_step.begin_config_backup(change, host, operation, options)
     elif options.onto is None:
         boot_steps.offer_installer(services, change, host, operation)
     save_step.choose_restore(change, host, options.restore)

@@ -18,7 +18,7 @@ from provd.domain.recovery.forecast.expendable import Mark, guests_in, with_mark
 from provd.domain.recovery.forecast.gaps import AWAY, NO_HOST, NOT_YET, Gap, gaps_of
 from provd.domain.recovery.forecast.result import Effect, NodeForecast, Severity
 from provd.domain.text.wording import duration, listed
-from provd.host_os.config_backup.daily import RegularSnapshots
+from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.monitoring.health.nodes import NodeReport
 from provd.monitoring.health.overdue import LONGEST_OPERATION
 from provd.monitoring.health.watch import NodeWatch
@@ -61,7 +61,7 @@ FORECAST = BackgroundJob(
 class Forecasts:
     fleet: Fleet
     watch: NodeWatch
-    snapshots: RegularSnapshots
+    snapshots: DailyConfigBackups
     look: Callable[[Sequence[Host]], Awaitable[list[NodeForecast]]]
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _asked: int = field(init=False, default=0)

@@ -27,7 +27,7 @@ def _start(
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
-    save_step.begin_snapshot(change, host, operation, options)
+    save_step.begin_config_backup(change, host, operation, options)
     message = f"{operation.noun} started by {operation.started_by}: no disk is erased"
     change.note(NewActivity(event=Event.MOVE_STARTED, message=message, host_id=host.id))
 

@@ -16,7 +16,7 @@ from provd.config.provisioning import Config
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Match, compare, parse_label
 from provd.domain.cluster.cluster import Node, Survey
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.cluster.recognition import recognize
 from provd.domain.disks.names import Form, form_of
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
@@ -25,7 +25,7 @@ from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.replace import check_cards, propose_cards
 from provd.host_os.config_backup.diff_versions import machine_of
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
@@ -49,7 +49,7 @@ from provd.store.recovery import move as moves
 class ReplacementReader:
     config: Config
     preflight: Preflight
-    old_system: OldSystem
+    old_system: SystemReader
     old_machines: OldMachines
     onto: ManualInstallReader
 
@@ -241,15 +241,15 @@ def _old_node(facts: ReplacementFacts) -> DeadNode:
     return DeadNode(facts.old, facts.new_disks, _addresses(facts.host, facts.member, facts.old))
 
 
-async def dead_node(old_system: OldSystem, host: Host, member: Node | None) -> DeadNode:
+async def dead_node(old_system: SystemReader, host: Host, member: Node | None) -> DeadNode:
     """What its newest readable snapshot tells about an offline member."""
     _, old, _ = await open_settings(old_system, host, None)
     return DeadNode(old, None, _addresses(host, member, old))
 
 
 async def open_settings(
-    old_system: OldSystem, host: Host, wanted: int | None
-) -> tuple[Snapshot | None, Settings | None, str]:
+    old_system: SystemReader, host: Host, wanted: int | None
+) -> tuple[ConfigBackup | None, Settings | None, str]:
     """Those that a replacement restores. Raises `Invalid` if the host lacks the `wanted` ones."""
     return await _open(old_system, old_system.store.read(lambda db: _snapshots(db, host, wanted)))
 
@@ -262,8 +262,8 @@ def _addresses(host: Host, member: Node | None, old: Settings | None) -> frozens
 
 
 async def _open(
-    old_system: OldSystem, choices: Sequence[Snapshot]
-) -> tuple[Snapshot | None, Settings | None, str]:
+    old_system: SystemReader, choices: Sequence[ConfigBackup]
+) -> tuple[ConfigBackup | None, Settings | None, str]:
     """The first one that can be read, and why the very first cannot."""
     unread = ""
     for snapshot in choices:
@@ -349,7 +349,7 @@ def _check_request(host: Host, request: ReplaceRequest) -> None:
         raise Invalid(f"{named[0]} can be any disk after a change of hardware. Use a serial number", "disks")
 
 
-def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[Snapshot]:
+def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
     """The best comes first. An attempt that is not complete keeps its snapshot."""
     kept = config_backup.history(db, host.id)
     if wanted is None:

@@ -13,7 +13,7 @@ from provd.cluster.last_node.facts import LastNode
 from provd.domain.baremetal.hardware import Disk, Link
 from provd.domain.baremetal.identity import Identity, parse_label
 from provd.domain.cluster.cluster import Cluster, Node, Survey
-from provd.domain.cluster.config_backup import CephServices, Snapshot
+from provd.domain.cluster.config_backup import CephServices, ConfigBackup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
 from provd.domain.disks.recognition import stable_name
@@ -91,10 +91,10 @@ class ReplacementFacts:
     newcomer: Facts
     """The host with its new machine, and the cluster without the dead member."""
     life: SignsOfLife
-    snapshot: Snapshot | None
+    snapshot: ConfigBackup | None
     current_at: datetime | None = None
     """When the snapshot was saved, or last found unchanged."""
-    newest: Snapshot | None = None
+    newest: ConfigBackup | None = None
     """The last regular one."""
     old: Settings | None
     """None: there is no snapshot, or `unread` says why not."""

@@ -19,7 +19,7 @@ from provd.domain.guests.recovery_options import Place
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.backups import BackupContent, ListedBackup, read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
@@ -53,7 +53,7 @@ class Remembered:
 
 @frozen(eq=False)
 class RescueReader:
-    old_system: OldSystem
+    old_system: SystemReader
     old_machines: OldMachines
     _remembered: dict[str, Remembered] = Factory(dict)
 

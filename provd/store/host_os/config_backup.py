@@ -8,7 +8,7 @@ from datetime import datetime
 import cattrs
 
 from provd.domain.background_jobs import Record
-from provd.domain.cluster.config_backup import SAVING, NodeFacts, Snapshot
+from provd.domain.cluster.config_backup import SAVING, ConfigBackup, NodeFacts
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
@@ -57,8 +57,8 @@ def prune(db: Db) -> None:
         db.executemany("DELETE FROM snapshots WHERE id = ?", [(one,) for one in old])
 
 
-def _to_keep(newest_first: Sequence[Snapshot]) -> Iterator[Snapshot]:
-    def kind_of(one: Snapshot) -> tuple[bool, ...]:
+def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
+    def kind_of(one: ConfigBackup) -> tuple[bool, ...]:
         return one.has_archive, one.is_regular, one.facts.half_restored
 
     for kind in set(map(kind_of, newest_first)):
@@ -66,7 +66,7 @@ def _to_keep(newest_first: Sequence[Snapshot]) -> Iterator[Snapshot]:
     regular = [one for one in newest_first if one.is_regular and not one.facts.half_restored]
     yield from [one for one in regular if one.held][:HELD]
     for period, count in (("%G-%V", WEEKS), ("%Y-%m", MONTHS)):
-        newest: dict[str, Snapshot] = {}
+        newest: dict[str, ConfigBackup] = {}
         for one in regular:
             newest.setdefault(one.taken_at.strftime(period), one)
         yield from list(newest.values())[:count]
@@ -110,7 +110,7 @@ def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
     return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
 
 
-def of_earlier_releases(db: Db) -> list[Snapshot]:
+def of_earlier_releases(db: Db) -> list[ConfigBackup]:
     """Those with a tar.gz file instead of a tree."""
     return _select(db, "seal_context IS NOT NULL")
 
@@ -124,30 +124,30 @@ def unpin(db: Db, host_id: HostId) -> None:
     db.execute("UPDATE snapshots SET pinned = 0 WHERE host_id = ? AND pinned", (host_id,))
 
 
-def find(db: Db, snapshot_id: int) -> Snapshot | None:
+def find(db: Db, snapshot_id: int) -> ConfigBackup | None:
     return _newest(db, "snapshots.id = ?", snapshot_id)
 
 
-def pinned(db: Db, host_id: HostId) -> Snapshot | None:
+def pinned(db: Db, host_id: HostId) -> ConfigBackup | None:
     return _newest(db, "host_id = ? AND pinned", host_id)
 
 
-def latest(db: Db, host_id: HostId) -> Snapshot | None:
+def latest(db: Db, host_id: HostId) -> ConfigBackup | None:
     """The newest one with files. That of a half-restored system counts only if there is no other."""
     return min(history(db, host_id), key=lambda one: one.is_regular and one.facts.half_restored, default=None)
 
 
-def history(db: Db, host_id: HostId) -> list[Snapshot]:
+def history(db: Db, host_id: HostId) -> list[ConfigBackup]:
     """Those with files, newest first."""
     return _select(db, f"host_id = ? AND {_HAS_FILES}", host_id)
 
 
-def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, Snapshot]]:
+def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, ConfigBackup]]:
     """With the time at which each was saved, or last found unchanged on the host."""
     kept, attempt = history(db, host_id), last_attempt(db, host_id)
     compared = next(((one.taken_at, one.tree) for one in kept if one.is_regular), None)
 
-    def current_at(one: Snapshot) -> datetime:
+    def current_at(one: ConfigBackup) -> datetime:
         # An operation's copy has the time and the files of its original.
         if attempt and attempt.succeeded_at and (one.taken_at, one.tree) == compared:
             return max(one.taken_at, attempt.succeeded_at)
@@ -156,7 +156,7 @@ def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, Snapshot]]:
     return [(current_at(one), one) for one in kept]
 
 
-def history_by_host(db: Db) -> dict[str, list[Snapshot]]:
+def history_by_host(db: Db) -> dict[str, list[ConfigBackup]]:
     """By the name of each host that has one."""
     query = f"SELECT id, hostname FROM hosts WHERE id IN (SELECT host_id FROM snapshots WHERE {_HAS_FILES})"
     return {row["hostname"]: history(db, row["id"]) for row in db.execute(query).fetchall()}
@@ -168,15 +168,15 @@ def last_attempt(db: Db, host_id: HostId) -> Record | None:
     return records.find(db, (SAVING.name, row["hostname"])) if row is not None else None
 
 
-def taken_by(db: Db, operation_id: OperationId) -> Snapshot | None:
+def taken_by(db: Db, operation_id: OperationId) -> ConfigBackup | None:
     return _newest(db, "operation_id = ?", operation_id)
 
 
-def _newest(db: Db, condition: str, value: int) -> Snapshot | None:
+def _newest(db: Db, condition: str, value: int) -> ConfigBackup | None:
     return next(iter(_select(db, condition, value)), None)
 
 
-def _select(db: Db, condition: str, *values: int) -> list[Snapshot]:
+def _select(db: Db, condition: str, *values: int) -> list[ConfigBackup]:
     rows = db.execute(
         f"""SELECT snapshots.id, operation_id, taken_at, facts, {_HAS_FILES} AS has_files, pinned, missing,
                    changes, tree_id, lost, held, damaged
@@ -187,8 +187,8 @@ def _select(db: Db, condition: str, *values: int) -> list[Snapshot]:
     return [_snapshot(row) for row in rows]
 
 
-def _snapshot(row: sqlite3.Row) -> Snapshot:
-    return Snapshot(
+def _snapshot(row: sqlite3.Row) -> ConfigBackup:
+    return ConfigBackup(
         id=row["id"],
         operation_id=row["operation_id"],
         taken_at=moment(row["taken_at"]),

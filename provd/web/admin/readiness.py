@@ -180,7 +180,7 @@ def sealing_key(parts: Parts) -> Check:
     return parts.store.read_cached(parts.sealed_values.check)
 
 
-def damaged_snapshots(parts: Parts) -> Check | None:
+def damaged_config_backups(parts: Parts) -> Check | None:
     return parts.store.read_cached(parts.sealed_values.check_damage)
 
 
@@ -375,6 +375,6 @@ CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
     example_values,
     stored_settings,
     sealing_key,
-    damaged_snapshots,
+    damaged_config_backups,
     machines,
 )

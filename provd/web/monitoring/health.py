@@ -227,7 +227,7 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
     checks = {
         "disk": readiness.disk(parts),
         "database_key": readiness.sealing_key(parts),
-        "damaged_settings": readiness.damaged_snapshots(parts),
+        "damaged_settings": readiness.damaged_config_backups(parts),
     }
     if parts.node_watch.unsaved is None:
         checks["database"] = readiness.database(parts)

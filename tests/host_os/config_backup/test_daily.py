@@ -15,7 +15,7 @@ from provd.domain.errors import Conflict, SshFailed
 from provd.domain.health import Contact, NodeState, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
-from provd.host_os.config_backup.daily import RegularSnapshots
+from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.config_backup.tar import Entry
@@ -41,7 +41,7 @@ class Member:
     def __init__(self, parts, host):
         self.parts, self.host = parts, host
         self.files, self.error, self.meanwhile = {"etc/hosts": "one"}, None, None
-        self.snapshots = RegularSnapshots(
+        self.snapshots = DailyConfigBackups(
             fleet=parts.fleet,
             access=SimpleNamespace(joins=lambda *_: True, credentials=SimpleNamespace(key="a key")),
             old_system=parts.old_system,

@@ -10,7 +10,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node import power_check
 from provd.config.provisioning import SshSection
-from provd.domain.cluster.config_backup import Membership, NodeFacts, Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup, Membership, NodeFacts
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostOptions
 from provd.domain.lifecycle import State
@@ -340,7 +340,7 @@ BEFORE, AFTER, WISH = GOOD.at - timedelta(days=1), GOOD.at + timedelta(days=1), 
 )
 def test_a_dead_node_gets_its_newest_address(option, used_at, saved, listed, expected):
     facts = NodeFacts(membership=Membership(links={0: str(saved.cidr.ip)}))
-    snapshot = Snapshot(
+    snapshot = ConfigBackup(
         id=1, operation_id=None, taken_at=GOOD.at, facts=facts, has_archive=True, pinned=False, missing=None
     )
     entry = listed and evolve(nodes(3)[2], online=False, address=None, links={0: str(listed.cidr.ip)})

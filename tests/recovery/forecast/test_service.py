@@ -15,7 +15,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.domain.lifecycle import State
 from provd.domain.recovery.forecast.result import Effect, Origin, Severity
-from provd.host_os.config_backup.daily import RegularSnapshots
+from provd.host_os.config_backup.daily import DailyConfigBackups
 from provd.provisioning.add.create_cluster import forget_cluster
 from provd.recovery.forecast.service import FORECAST
 from provd.store import hosts
@@ -56,8 +56,10 @@ async def test_the_first_check_saves_the_settings_and_reads_the_servers(lab, clo
     async def save(_, host):
         lab.calls.append(host.hostname)
 
-    monkeypatch.setattr(RegularSnapshots, "_deferral", lambda _, name: "it is off" if name == "pve2" else "")
-    monkeypatch.setattr(RegularSnapshots, "_save", save)
+    monkeypatch.setattr(
+        DailyConfigBackups, "_deferral", lambda _, name: "it is off" if name == "pve2" else ""
+    )
+    monkeypatch.setattr(DailyConfigBackups, "_save", save)
     await lab.check()
     assert lab.calls == ["nodes", "survey", "pve1", "servers", "forecast"]
 
@@ -182,7 +184,7 @@ async def test_saving_that_hangs_does_not_prevent_a_result(lab, clock, nursery, 
     async def hang(*_):
         await trio.sleep_forever()
 
-    monkeypatch.setattr(RegularSnapshots, "catch_up", hang)
+    monkeypatch.setattr(DailyConfigBackups, "catch_up", hang)
     serve(lab, nursery)
     await clock.run(10 * MINUTE, 10)
     assert [one.problem for one in lab.parts.forecasts.current()] == ["", ""]

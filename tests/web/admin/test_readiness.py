@@ -12,7 +12,7 @@ from example_config import cluster_access
 from namespaces import bridge, namespaces, needs_namespaces, plug
 from provd.baremetal.pxe.boot_servers import open_network_boot
 from provd.baremetal.pxe.ipxe.loaders import Loader, Loaders
-from provd.cluster.monitor import ClusterSnapshot
+from provd.cluster.monitor import ClusterReport
 from provd.config.provisioning import PxeSection, Unknown
 from provd.domain.baremetal.architectures import Architecture
 from provd.domain.checks import blocked, ok
@@ -165,13 +165,13 @@ async def test_missing_ipxe_builds_are_a_problem(parts: Parts, tmp_path: Path) -
 async def test_problems(parts: Parts) -> None:
     """The worst finding of the cluster, invalid server types, and inventory errors."""
     bad = blocked("quorum", "The cluster has no quorum.", advice="Start pve2.")
-    parts.cluster_monitor.last = ClusterSnapshot(at=NOW, survey=None, failure="", checks=[bad])
+    parts.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[bad])
     parts.server_types.path.write_text("server_types: {compute: {boot_dsk: x}}")
     assert not parts.server_types.reload()
     found = await items(parts)
     assert (found["Cluster"]["result"], found["Cluster"]["advice"]) == ("blocked", "Start pve2.")
     assert found["Server types"]["result"] == "blocked"
-    parts.cluster_monitor.last = ClusterSnapshot(at=NOW, survey=None, failure="", checks=[])
+    parts.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[])
     assert (await items(parts))["Cluster"]["result"] == "ok"
 
 

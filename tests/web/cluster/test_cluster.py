@@ -12,7 +12,7 @@ import trio
 from attrs import define, evolve
 
 from deploy.lab.cluster import Cluster
-from provd.cluster.monitor import ClusterSnapshot
+from provd.cluster.monitor import ClusterReport
 from provd.config.provisioning import load_config
 from provd.domain.checks import Result, blocked
 from provd.domain.hosts import Mac
@@ -205,7 +205,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
     """The page offers to connect one, and has nothing to check or to select."""
     async with open_parts_in(tmp_path, {}) as parts:
         lab = Lab(Cluster(tmp_path), parts)
-        parts.cluster_monitor.last = ClusterSnapshot(at=now(), survey=None, failure="", checks=())
+        parts.cluster_monitor.last = ClusterReport(at=now(), survey=None, failure="", checks=())
         html = await lab.page()
     assert "Create a cluster" in html
     assert re.findall(r'<form id="(.*?)"', html) == ["find-form", "connect-form"]

@@ -21,7 +21,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
     async def look(self, *, is_routine):
         looks.append(trio.current_time())
         await may_answer.wait()
-        return monitor.ClusterSnapshot(at=None, survey=None, failure="", checks=())
+        return monitor.ClusterReport(at=None, survey=None, failure="", checks=())
 
     async def wait(seconds):
         await trio.testing.wait_all_tasks_blocked()

@@ -14,7 +14,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.diff_versions import machine_of
-from provd.host_os.config_backup.read_node import OldSystem
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network
 from provd.host_os.restore.address import choose_address
@@ -30,7 +30,7 @@ from provd.store.host_os import config_backup
 
 
 async def for_host(
-    old_system: OldSystem, survey: Survey | None, host: Host, wanted: int | None
+    old_system: SystemReader, survey: Survey | None, host: Host, wanted: int | None
 ) -> SheetFacts:
     """`survey` is the last one. Raises `Invalid` if the host lacks the `wanted` snapshot."""
     if wanted is None and not old_system.store.read(partial(_was_node, host=host)):
@@ -60,7 +60,7 @@ def _with_uplink(facts: SheetFacts, old: Settings, host: Host) -> SheetFacts:
     return evolve(facts, macs=macs, tag=one_line(tag), lacp=lacp)
 
 
-async def for_new_node(old_system: OldSystem, survey: Survey | None) -> SheetFacts:
+async def for_new_node(old_system: SystemReader, survey: Survey | None) -> SheetFacts:
     """Like a node with the most common file system. A bond belongs to that node's ports of the switch."""
     nodes = old_system.store.read(lambda db: [one for one in hosts.everyone(db) if _was_node(db, one)])
     if not nodes:
@@ -81,7 +81,7 @@ def _release(old: Settings | None, survey: Survey | None) -> str:
     return wording.release(best) if best else ""
 
 
-async def _disks(old_system: OldSystem, host: Host) -> Sequence[Disk]:
+async def _disks(old_system: SystemReader, host: Host) -> Sequence[Disk]:
     """The newest list counts, whichever settings come back. Only regular snapshots have one."""
     for one in old_system.store.read(lambda db: config_backup.history(db, host.id)):
         if one.is_regular and (disks := disks_of((await open_settings(old_system, host, one.id))[1])):

@@ -7,7 +7,7 @@ import trio
 from attrs import evolve
 
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.config_backup import Snapshot
+from provd.domain.cluster.config_backup import ConfigBackup
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.collect import READ_SECONDS, Detail, read_settings
@@ -109,7 +109,7 @@ async def _compare(context: Context) -> str:
     return result
 
 
-async def _announced(context: Context, snapshot: Snapshot, plan: Plan, release: str) -> list[str]:
+async def _announced(context: Context, snapshot: ConfigBackup, plan: Plan, release: str) -> list[str]:
     """What was not to come back. The archive is that of the operation that took the snapshot."""
     taken_by, read = snapshot.operation_id, context.fleet.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
