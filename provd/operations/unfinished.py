@@ -34,7 +34,9 @@ def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
     """An operator has resolved a leftover, or accepts it. Raises `Conflict` and `NotFound`."""
     host = hosts.get(change.db, host_id)
     # An operation can wait for the owner to give up a copy that is set aside.
-    if (busy := operations.busy(change.db, host)) is not None and not unfinished_steps.is_set_aside(step):
+    if (busy := operations.busy(change.db, host)) is not None and not unfinished_steps.is_paused_replication(
+        step
+    ):
         raise Conflict(busy)
     found = {one.step: one.message for one in unfinished_steps.of(change.db, host_id)}
     if step not in found:

@@ -139,22 +139,24 @@ def suspended_jobs(db: Db) -> frozenset[str]:
     return frozenset(row["job"] for row in db.execute("SELECT job FROM suspended_jobs"))
 
 
-def set_aside_step(vmid: int) -> str:
+def paused_replication_step(vmid: int) -> str:
     """Return the name for the paused replication of a guest. No step has it: see `ReplicationGuard`."""
     return f"{_SET_ASIDE}{vmid}"
 
 
-def is_set_aside(step: str) -> bool:
+def is_paused_replication(step: str) -> bool:
     return step.startswith(_SET_ASIDE)
 
 
-def set_aside(db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str) -> None:
+def list_paused_replication(
+    db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str
+) -> None:
     """List these jobs as paused. The end of a maintenance no longer enables them."""
-    put(db, host_id, set_aside_step(vmid), message)
+    put(db, host_id, paused_replication_step(vmid), message)
     db.executemany("DELETE FROM suspended_jobs WHERE job = ?", [(job,) for job in disabled])
 
 
-def guests_set_aside(db: Db) -> frozenset[tuple[str, int]]:
+def guests_with_paused_replication(db: Db) -> frozenset[tuple[str, int]]:
     """Each with the name of the host that has the leftover."""
     query = "SELECT hostname, step FROM leftovers JOIN hosts ON hosts.id = host_id WHERE step GLOB ?"
     rows = db.execute(query, (f"{_SET_ASIDE}[0-9]*",))

@@ -28,10 +28,10 @@ async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts
     def give_up(change):
         db = change.db
         one = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "compute", HostOptions(), change.at)
-        unfinished_steps.set_aside(db, one.id, 103, [], "It is set aside.")
+        unfinished_steps.list_paused_replication(db, one.id, 103, [], "It is set aside.")
         operation = operations.open_(db, one, Kind.REPLACE, "a test", change.at)
         config_backup.pin(db, one.id, config_backup.add(db, one.id, operation.id, NodeFacts(), change.at))
-        dismiss(change, one.id, unfinished_steps.set_aside_step(103), "a test")
+        dismiss(change, one.id, unfinished_steps.paused_replication_step(103), "a test")
         return unfinished_steps.of(db, one.id), config_backup.pinned(db, one.id) is not None
 
     assert await parts.fleet.change(give_up) == ([], True)

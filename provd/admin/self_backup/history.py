@@ -79,7 +79,7 @@ def remember(db: Db, copies: Iterable[tuple[str, str]]) -> None:
         _know_until(db, time_of(max(forgotten)))
 
 
-def give_up_newer(db: Db) -> None:
+def discard_newer(db: Db) -> None:
     """It includes their predecessors in places that are offline."""
     if (until := newer_until(self_backup.state(db))) is not None:
         _know_until(db, until)

@@ -16,7 +16,7 @@ from provd.admin.self_backup import directory, nodes, swap
 from provd.admin.self_backup.contents import Contents
 from provd.admin.self_backup.distribute import Survey, spread
 from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.history import ANYWHERE, History, give_up_newer, holds_back, remember
+from provd.admin.self_backup.history import ANYWHERE, History, discard_newer, holds_back, remember
 from provd.admin.self_backup.jobs import COPIES, COPY_DIRECTORY
 from provd.admin.self_backup.key import CopyKey
 from provd.admin.self_backup.lockout import MESSAGE, Lockout
@@ -178,7 +178,7 @@ class Copies:
         def write(change: Change) -> None:
             if not self_backup.state(change.db).is_outdated:
                 raise Conflict("provd has found no copy that is newer than its state")
-            give_up_newer(change.db)
+            discard_newer(change.db)
             _note(change, f"{by} kept this state of provd, and gave up the newer copies", Level.WARNING)
 
         async with self.lock:

@@ -19,7 +19,7 @@ from provd.domain.cluster.cluster import ReplicationJob, Survey
 from provd.domain.guests.migration import Affinity
 from provd.domain.recovery.failback import OldVolume
 from provd.domain.text.wording import listed
-from provd.store.unfinished_steps import set_aside_step
+from provd.store.unfinished_steps import paused_replication_step
 
 NAME = "set aside"
 
@@ -53,7 +53,7 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
         if host == name.lower()
     ]
     return found + [
-        Copy(vmid, name, f"provd host unfinished {host} --dismiss {set_aside_step(vmid)}")
+        Copy(vmid, name, f"provd host unfinished {host} --dismiss {paused_replication_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
         if vmid not in explained
         and (

@@ -66,7 +66,7 @@ class Away:
             reopened=maintenance.ended_since(db, now() - HA_FOLLOWS_WITHIN),
             outdated=pending.outdated(db),
             suspended_jobs=unfinished_steps.suspended_jobs(db),
-            set_aside=unfinished_steps.guests_set_aside(db),
+            set_aside=unfinished_steps.guests_with_paused_replication(db),
             without_copy=paused_replication.without_copy(db),
             paused_replicas=paused_replication.replicas(db),
             sitting_out=final_backup.vmids(db),

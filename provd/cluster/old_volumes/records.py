@@ -24,7 +24,7 @@ def unprotected(db: Db) -> dict[int, set[str]]:
     nodes = defaultdict(set)
     for vmid, paused in paused_replication.by_guest(db).items():
         nodes[vmid] = {job.target.lower() for job in paused.jobs}
-    for hostname, vmid in unfinished_steps.guests_set_aside(db):
+    for hostname, vmid in unfinished_steps.guests_with_paused_replication(db):
         nodes[vmid].add(hostname)
     for hostname, vmid, volume in failback.kept(db):
         if not volume.is_protected:
@@ -36,7 +36,7 @@ def listed_on(db: Db, vmid: int) -> list[Host]:
     """Return the hosts that have an unfinished step for the replication of this guest."""
     return [
         hosts.named(db, name)
-        for name, guest in sorted(unfinished_steps.guests_set_aside(db))
+        for name, guest in sorted(unfinished_steps.guests_with_paused_replication(db))
         if guest == vmid
     ]
 
@@ -72,7 +72,7 @@ def record_pause(
             )
     paused_replication.put(db, paused)
     message = _message(paused, host, ())
-    unfinished_steps.set_aside(db, host.id, vmid, [job.id for job in jobs], message)
+    unfinished_steps.list_paused_replication(db, host.id, vmid, [job.id for job in jobs], message)
     if paused != before:
         change.note(
             NewActivity(
@@ -87,7 +87,7 @@ def save(paused: PausedReplication, change: Change) -> None:
 
 def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
     """Update the guest's unfinished steps, or resolve them."""
-    db, step = change.db, unfinished_steps.set_aside_step(vmid)
+    db, step = change.db, unfinished_steps.paused_replication_step(vmid)
     if (paused := paused_replication.by_guest(db).get(vmid)) is None:
         return
     for host in listed_on(db, vmid):

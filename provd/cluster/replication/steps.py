@@ -53,7 +53,7 @@ async def keep_old_disks(context: Context) -> None:
 
 async def _protect_old_volumes(context: Context) -> None:
     """The background job waits for the end of the operation, and repeats what fails here."""
-    for hostname, vmid in sorted(context.fleet.store.read(unfinished_steps.guests_set_aside)):
+    for hostname, vmid in sorted(context.fleet.store.read(unfinished_steps.guests_with_paused_replication)):
         if hostname == context.host.hostname:
             with suppress(ClusterFailed, SshFailed):
                 await context.services.replication.resume(vmid)
@@ -129,7 +129,7 @@ RESUME_REPLICATION = Step(
         and (
             it.options.replication
             or unfinished_steps.RESUME_REPLICATION in it.owed
-            or any(map(unfinished_steps.is_set_aside, it.owed))
+            or any(map(unfinished_steps.is_paused_replication, it.owed))
         )
     ),
 )

@@ -138,7 +138,7 @@ class DiskReports:
         if hostname != operation.hostname:
             raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
         active = ActiveHost(self.fleet.host(operation.host_id), operation)
-        set_aside = self.fleet.store.read(unfinished_steps.guests_set_aside)
+        set_aside = self.fleet.store.read(unfinished_steps.guests_with_paused_replication)
         vmids = sorted(vmid for name, vmid in set_aside if name == active.host.hostname)
         old = self.fleet.store.read(lambda db: failback.old_volumes(db, active.host.id))
         waiting = sorted(self.fleet.store.read(lambda db: final_backup.of(db, active.host.id)))
@@ -220,7 +220,8 @@ def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> It
     if vmids and (disks := [one for one in erased if may_have_zfs(one.contents)]):
         copies = " and ".join(f"the copy of guest {vmid}" for vmid in vmids)
         commands = " and ".join(
-            f"`provd host unfinished {host.hostname} --dismiss {unfinished_steps.set_aside_step(vmid)}`"
+            f"`provd host unfinished {host.hostname} "
+            f"--dismiss {unfinished_steps.paused_replication_step(vmid)}`"
             for vmid in vmids
         )
         yield (

@@ -153,7 +153,7 @@ def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 
-def give_up(change: Change, host_id: HostId, words: Collection[str], by: str) -> None:
+def discard(change: Change, host_id: HostId, words: Collection[str], by: str) -> None:
     name = _idle_host(change.db, host_id)
     for one in chosen(failback.old_volumes(change.db, host_id), words, name):
         failback.forget_volume(change.db, host_id, one.volume.name)

@@ -141,7 +141,7 @@ class Surroundings:
         context = self.context
         home = (await context.services.admin.cluster(None)).node(context.host.hostname)
         if home is not None and (guest := await self.stored(self.vmid)) is not None:
-            was_enabled = context.has_unfinished(unfinished_steps.set_aside_step(self.vmid))
+            was_enabled = context.has_unfinished(unfinished_steps.paused_replication_step(self.vmid))
             paused = PausedJob(
                 id=job.next_id,
                 target=home.name,

@@ -180,7 +180,7 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
     if (pinned := config_backup.pinned(db, host_id)) is not None:
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, cards=former.cards))
     for step in unfinished_steps.steps(db, host_id) - set(former.leftovers):
-        if not unfinished_steps.is_set_aside(step):  # The background job has added it meanwhile.
+        if not unfinished_steps.is_paused_replication(step):  # The background job has added it meanwhile.
             unfinished_steps.resolve(db, host_id, step)
     message = f"{context.node} has its former machine ({former.mac}), disks and power drivers again"
     change.note(context.activity(Event.CLUSTER_UNDO, message))

@@ -209,8 +209,12 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
 
 
 def _what_is_left(db: Db, host: Host) -> str:
-    vmids = sorted(vmid for name, vmid in unfinished_steps.guests_set_aside(db) if name == host.hostname)
-    if vmids and unfinished_steps.steps(db, host.id) == set(map(unfinished_steps.set_aside_step, vmids)):
+    vmids = sorted(
+        vmid for name, vmid in unfinished_steps.guests_with_paused_replication(db) if name == host.hostname
+    )
+    if vmids and unfinished_steps.steps(db, host.id) == set(
+        map(unfinished_steps.paused_replication_step, vmids)
+    ):
         names = ", ".join(map(str, vmids))
         return f"provd has paused the replication of these guests, so that it overwrites no copy: {names}."
     return f"An operation has left unfinished steps on {host.hostname}."

@@ -199,6 +199,6 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
 
     @api.post("/hosts/<id:host_id>/return/give-up")
     @endpoint
-    async def give_up_old_volumes(host_id: HostId, body: OldVolumes) -> None:
+    async def discard_old_volumes(host_id: HostId, body: OldVolumes) -> None:
         """No longer protect or attach these old volumes of rescued guests. This deletes nothing."""
-        await parts.fleet.change(partial(record.give_up, host_id=host_id, words=body.volumes, by=g.actor))
+        await parts.fleet.change(partial(record.discard, host_id=host_id, words=body.volumes, by=g.actor))

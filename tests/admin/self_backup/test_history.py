@@ -9,7 +9,7 @@ import pytest
 from provd.admin.self_backup import history
 from provd.admin.self_backup.distribute import Survey
 from provd.admin.self_backup.file_format import HEAD, file_name, is_copy
-from provd.admin.self_backup.history import ANYWHERE, History, give_up_newer, holds_back, remember
+from provd.admin.self_backup.history import ANYWHERE, History, discard_newer, holds_back, remember
 from provd.store.admin import self_backup
 from provd.store.database import migrate, migrations, open_store, timestamp
 
@@ -43,7 +43,7 @@ async def test_a_copy_of_a_lost_state_is_noticed_and_kept(store, day):
 
 async def test_giving_up_copies_from_the_future_includes_their_predecessors(store):
     assert holds_back((await after(store, named(0), newer={"pve1": [named(400)]})).state)
-    await store.write(give_up_newer)
+    await store.write(discard_newer)
     known = await after(store)
     assert (known.state.is_outdated, known.state.named_at) == (False, AT + timedelta(days=400))
     assert [known.is_newer(named(day), "pve2") for day in (399, 401)] == [False, True]

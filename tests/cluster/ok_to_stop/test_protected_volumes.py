@@ -65,7 +65,7 @@ def test_the_record_of_release_0_6_counts_and_a_suspended_job_stays_disabled(db)
     host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
     unfinished_steps.put(db, host.id, "replication_100", "")
     unfinished_steps.put_jobs(db, host.id, ["101-0", "102-0"])
-    unfinished_steps.set_aside(db, host.id, 101, ["101-0"], "")
+    unfinished_steps.list_paused_replication(db, host.id, 101, ["101-0"], "")
     assert [one.vmid for one in protected_volumes.copies_on("pve3", None, Away.read(db))] == [100, 101]
     assert unfinished_steps.jobs(db, host.id) == ["102-0"]
 

@@ -17,7 +17,7 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.provisioning.callbacks.disk_reports import DiskReports
-from provd.recovery.failback.record import give_up
+from provd.recovery.failback.record import discard
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
 from provd.store.change_signal import ChangeSignal
@@ -57,7 +57,7 @@ async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, 
     if disk == DATA:
         with pytest.raises(Conflict, match=f"`provd host volumes pve3 --give-up {PHOTOS.name}`"):
             await reports.select(operation.id, "pve3", [disk.serial], "a test")
-        await fleet.change(lambda it: give_up(it, operation.host_id, [PHOTOS.name], "a test"))
+        await fleet.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
     await reports.select(operation.id, "pve3", [disk.serial], "a test")
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (disk,)
 
@@ -65,7 +65,7 @@ async def test_a_data_disk_is_refused_until_the_old_volumes_are_given_up(store, 
 async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     system = Disk(device="/dev/sdb", serial="SYSTEM01", contents=(Content(LVM, "pve"),))
     fleet, operation, reports = await question(store, None, system)
-    await fleet.change(lambda it: give_up(it, operation.host_id, [PHOTOS.name], "a test"))
+    await fleet.change(lambda it: discard(it, operation.host_id, [PHOTOS.name], "a test"))
     await fleet.change(
         lambda it: final_backup.put(it.db, operation.host_id, BackedUpGuest(vmid=102, kind="lxc"))
     )

@@ -87,7 +87,7 @@ async def _wait_for_turn(context: Context) -> None:
     await joiner.acquire_lock(context := await context.with_password())
     was_replaced = context.fleet.store.read(lambda db: replace.of_host(db, context.host_id))
     if isinstance(joiner, ClusterJoin) and (
-        was_replaced or context.fleet.store.read(unfinished_steps.guests_set_aside)
+        was_replaced or context.fleet.store.read(unfinished_steps.guests_with_paused_replication)
     ):
         await keep_old_disks(context)
 
