@@ -32,8 +32,8 @@ from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
 from provd.provisioning.hosts import inventory_outbox
 from provd.provisioning.hosts.hardware_history import NodeHardware
-from provd.provisioning.rebuild.late_downloads import LateDownloads
 from provd.proxmox.credentials.files import credentials_dir
+from provd.recovery.repair.late_downloads import LateDownloads
 from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
 from provd.store.background_jobs.registry import ScheduledJob
@@ -136,35 +136,49 @@ async def run_parts(
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
         await services.start(serving, "the watch of server-types.yaml", watch_types)
         await first_access.accept_environment_token(parts.fleet, environ)
-        await first_access.follow_configured_cluster(parts.fleet, parts.cluster_connection)
+        await first_access.follow_configured_cluster(parts.fleet, parts.proxmox.connection)
 
         # Before any machine can ask what to boot.
         await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
 
         services.start_soon(running, "the activity log", parts.fleet.serve)
-        services.start_soon(running, "the boot progress", parts.trail.serve)
-        services.start_soon(running, "the reset of hanging machines", parts.network_start.watch)
-        files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
-        images = on_copies(partial(image_server.serve, files, parts.downloads), [listeners.images])
+        services.start_soon(running, "the boot progress", parts.baremetal.trail.serve)
+        services.start_soon(running, "the reset of hanging machines", parts.baremetal.network_start.watch)
+        files = ServedFiles(
+            parts.baremetal.installer_access,
+            parts.baremetal.tool_starter.tool_access,
+            parts.baremetal.image_samples,
+        )
+        images = on_copies(partial(image_server.serve, files, parts.baremetal.downloads), [listeners.images])
         await services.start(serving, "the image server", images)
         if config.pxe.enabled:
-            services.start_soon(running, "the search for shim", parts.shim_finder.serve)
-            network_boot = partial(boot_servers.serve, config, parts.boot, parts.boot_policy)
+            services.start_soon(running, "the search for shim", parts.baremetal.shim_finder.serve)
+            network_boot = partial(
+                boot_servers.serve, config, parts.baremetal.boot, parts.baremetal.boot_policy
+            )
             await services.start(serving, "network boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
-        services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
-        services.start_soon(running, "the watch of the nodes", parts.node_watch.serve)
-        services.start_soon(running, "the list of guests", parts.node_watch.guests.serve)
-        services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
-        services.start_soon(running, "the notifications", parts.notifier.serve)
-        services.start_soon(running, "the alarms", partial(parts.judge.serve, partial(findings_of, parts)))
-        services.start_soon(running, "the search for newer copies", parts.recovery.copies.search_while_off)
-        services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
-        services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
-        services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)
-        services.start_soon(running, "the preview of restarts", parts.restart_previews.serve)
-        services.start_soon(running, "the clean-up of test machines", parts.selftest_machines.serve)
-        announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
+        services.start_soon(running, "the cluster watch", parts.monitoring.cluster_monitor.serve)
+        services.start_soon(running, "the watch of the nodes", parts.monitoring.node_watch.serve)
+        services.start_soon(running, "the list of guests", parts.monitoring.node_watch.guests.serve)
+        services.start_soon(running, "the renewal of the API token", parts.proxmox.own_token.serve)
+        services.start_soon(running, "the notifications", parts.monitoring.notifier.serve)
+        services.start_soon(
+            running, "the alarms", partial(parts.monitoring.alerting.serve, partial(findings_of, parts))
+        )
+        services.start_soon(
+            running, "the search for newer copies", parts.admin.self_backup.copies.search_while_off
+        )
+        services.start_soon(
+            running, "the lock-out of the former provd", parts.admin.self_backup.handover.serve
+        )
+        services.start_soon(running, "the check for a takeover", parts.admin.self_backup.copies.lockout.serve)
+        services.start_soon(running, "the schedule of updates", parts.updates.scheduler.serve)
+        services.start_soon(running, "the preview of restarts", parts.updates.restart_previews.serve)
+        services.start_soon(
+            running, "the clean-up of test machines", parts.provisioning.selftest_machines.serve
+        )
+        announce = partial(pending_updates.serve, parts.fleet, parts.updates.pending.members)
         services.start_soon(running, "the notification of pending updates", announce)
         app = create_app(parts)
         extension.install(app, environ)
@@ -179,22 +193,22 @@ async def run_parts(
         services.start_soon(run_background_jobs, parts.fleet)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
         services.start_soon(running, "the sign-in link", sign_in)
-        services.start_soon(running, "the check of URL and clock", parts.background_checks.watch)
+        services.start_soon(running, "the check of URL and clock", parts.admin.background_checks.watch)
         services.start_soon(running, "the health check", partial(watch_health, parts))
         systemd.notify("READY=1")
         on_ready(parts)
-        due = partial(parts.settings.wait_until_due, partial(what_runs, parts))
+        due = partial(parts.admin.settings.wait_until_due, partial(what_runs, parts))
         changed = await keep_running(parts.fleet, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
-        log.info("applying the changed settings: %s", ", ".join(parts.settings.pending) or "all")
+        log.info("applying the changed settings: %s", ", ".join(parts.admin.settings.pending) or "all")
         services.cancel_scope.cancel(reason="the settings changed")
     return changed
 
 
 def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
     """Those that no part has added itself."""
-    fleet, old_system, connection = parts.fleet, parts.old_system, parts.cluster_connection
-    check_certificates = partial(certificates.check, fleet, parts.cluster_monitor, https_end)
+    fleet, old_system, connection = parts.fleet, parts.host_os.system_reader, parts.proxmox.connection
+    check_certificates = partial(certificates.check, fleet, parts.monitoring.cluster_monitor, https_end)
     self_checks.add_background_jobs(fleet)
     for one in (
         ScheduledJob(WATCH),
@@ -259,7 +273,7 @@ def _require_writable(state_dir: Path) -> None:
 
 async def report_server_types(parts: Parts) -> None:
     """Report a change of server-types.yaml. An invalid file is logged, and the previous types stay active."""
-    parts.deadlines.update()
+    parts.baremetal.deadlines.update()
     if parts.server_types.problem is None:
         new_activity = NewActivity(event=Event.SERVER_TYPES_RELOADED, message="reloaded server-types.yaml")
     else:
@@ -295,19 +309,19 @@ async def resume_operations(
 
     async def pause(reason: str) -> None:
         await parts.operations.pause(reason)
-        await parts.rollouts.pause(reason)
+        await parts.updates.rollouts.pause(reason)
 
     async def save_doubt(doubt: Doubt) -> None:
         await parts.operations.save_pause(doubt.reason, doubt.paused)
-        await parts.rollouts.pause(doubt.reason)
+        await parts.updates.rollouts.pause(doubt.reason)
 
     if doubt:
         # The next start trusts a database that is marked, so it must contain the pauses by then.
         await keep_running(parts.fleet, "the pause of all operations", partial(save_doubt, doubt))
     async with trio.open_nursery() as nursery:
-        watch = partial(marker.serve, parts.change_signal, pause)
+        watch = partial(marker.serve, parts.fleet.change_signal, pause)
         nursery.start_soon(keep_running, parts.fleet, "the run marker", watch)
-        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.rollouts.serve)
+        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.updates.rollouts.serve)
 
 
 async def prune(parts: Parts) -> None:
@@ -319,7 +333,7 @@ async def prune(parts: Parts) -> None:
             rejoins.forget_expired(db, confirmed)
         config_backup.prune(db)
 
-    confirmed = await confirmed_time(parts.cluster_connection.clock_doubt)
+    confirmed = await confirmed_time(parts.proxmox.connection.clock_doubt)
     await until_available("the hourly clean-up", partial(parts.store.write, partial(forget, confirmed)))
     fill_reserve(parts.config.paths.state_dir)
 

@@ -2,14 +2,23 @@
 
 from collections.abc import Mapping
 
+from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.progress.failures import RETRY
 from provd.domain.operations import Kind
+from provd.operations.context import Context
 from provd.operations.definition import Definition
+from provd.operations.registry import Registry
 from provd.provisioning.inspection import operation as inspection
 from provd.provisioning.manual_install.operation import continuing_manual_install, with_manual_install
 from provd.provisioning.rebuild import only_node
 from provd.provisioning.rebuild import operation as rebuild
+from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.provisioning.remove import operation as removal
+from provd.provisioning.resume.catch_up import note_departure, note_moved_guests
+from provd.provisioning.resume.comparison import require_current
+from provd.provisioning.resume.unrecorded import derive_rows
 from provd.provisioning.selftest import operation as selftest
+from provd.provisioning.wipe import operation as wipe
 from provd.recovery.failback import operation as failback
 from provd.recovery.move import operation as move
 from provd.recovery.repair import operation as repair
@@ -24,7 +33,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.REJOIN: continuing_manual_install(rebuild.REJOIN),
     Kind.REPLACE: with_manual_install(replace.REPLACE),
     Kind.DECOMMISSION: removal.DECOMMISSION,
-    Kind.WIPE: removal.WIPE,
+    Kind.WIPE: wipe.WIPE,
     Kind.INSPECTION: inspection.INSPECTION,
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
@@ -36,3 +45,23 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.MAINTENANCE: update.MAINTENANCE,
     Kind.RETURN: update.RETURN,
 }
+
+
+async def _before_resume(context: Context) -> None:
+    await require_current(context)
+    await note_moved_guests(context)
+
+
+async def _before_cancel(context: Context) -> None:
+    await note_moved_guests(context)
+    await note_departure(context)
+
+
+REGISTRY = Registry(
+    kinds=KINDS,
+    installing_steps=BEGIN_A_SYSTEM,
+    retry_advice=lambda context: [RETRY] if can_retry(context) else [],
+    before_resume=_before_resume,
+    before_cancel=_before_cancel,
+    derive_rows=derive_rows,
+)

@@ -31,7 +31,7 @@ async def add_snapshot(parts, host, files):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.old_system.snapshots.saving(Settings(files)) as tree:
+    async with parts.host_os.system_reader.snapshots.saving(Settings(files)) as tree:
         await parts.store.write(add)
 
 
@@ -40,7 +40,7 @@ async def add_archive(parts, host, files):
     operation = parts.store.read(lambda db: operations.get(db, 1))
     entries = [(path, entry, entry.pieces()) for path, entry in in_order(files)]
     sums = {"files": len(files), "size": sum(entry.size for entry in files.values())}
-    with archives.open_archives(parts.old_system.archives.path) as store:
+    with archives.open_archives(parts.host_os.system_reader.archives.path) as store:
         tree = await trio.to_thread.run_sync(trees.write, Writer(store, parts.seal), entries)
         await store.write(partial(archives.add, host=host, operation=operation, tree=tree, at=now(), **sums))
 

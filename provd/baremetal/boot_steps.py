@@ -7,15 +7,18 @@ from functools import partial
 
 from attrs import evolve
 
+from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.timeline import MILESTONES
+from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.activity import Event
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
+from provd.domain.provisioning.manual_install import ManualInstall
 from provd.operations.context import Context, Services
-from provd.operations.progress.timeline import MILESTONES
 from provd.operations.step import Step
 from provd.store import hosts
-from provd.store.baremetal import disk_selections
+from provd.store.baremetal import disk_selections, manual_installs
 from provd.store.host_changes import Change
 
 
@@ -23,25 +26,27 @@ def offer_installer(services: Services, change: Change, host: Host, operation: O
     message = (
         f"{operation.noun} started by {operation.started_by}: the installer will be offered to {host.mac}"
     )
-    change.offer_installer(host.id, services.deadlines.installer_end(host, operation, change.at), message)
+    change.offer_installer(
+        host.id, services[HostDeadlines].installer_end(host, operation, change.at), message
+    )
 
 
 async def _boot(context: Context) -> None:
-    with context.services.deadlines.deadline(context.host_id, State.PXE_READY):
+    with context.services[HostDeadlines].deadline(context.host_id, State.PXE_READY):
         if context.host.state is State.PXE_READY:
-            await context.services.network_start.run(context.host_id)
+            await context.services[NetworkStart].run(context.host_id)
         await context.fleet.reached(context.host_id, State.PXE_BOOTED)
 
 
 def _wait_while(name: str, state: State) -> Step:
     async def wait(context: Context) -> None:
-        await context.services.deadlines.wait_while(context.host_id, state)
+        await context.services[HostDeadlines].wait_while(context.host_id, state)
 
     return Step(name=name, title=MILESTONES[state].title, do=wait)
 
 
 async def _install(context: Context) -> None:
-    await context.services.deadlines.wait_while(context.host_id, State.INSTALLING)
+    await context.services[HostDeadlines].wait_while(context.host_id, State.INSTALLING)
     await context.fleet.change(partial(_remember_disks, context))
 
 
@@ -62,3 +67,8 @@ START_SYSTEM = _wait_while("start_system", State.INSTALLED)
 TAKE_OVER = "take_over"
 BEGIN_A_SYSTEM = (INSTALL.name, TAKE_OVER)
 """The names of the steps with which a host gets a new system."""
+
+
+def manual_install_of(context: Context) -> ManualInstall | None:
+    """Return the system that the owner has installed for this operation, or None if provd installs one."""
+    return context.store.read(lambda db: manual_installs.of(db, context.operation.id))

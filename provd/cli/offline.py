@@ -48,7 +48,6 @@ from provd.web.baremetal.images import image_view
 from provd.web.fault_report.offline import write_offline
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
-from provd.wiring import database_path
 
 LARGEST_BACKUP = 16 << 30
 SQLITE_HEADER = b"SQLite format 3\0"
@@ -88,7 +87,7 @@ def as_owner(directory: Path) -> Iterator[None]:
 def open_state(config: Config) -> Iterator[Store]:
     """Raises `ConfigError` if a daemon uses this state."""
     state_dir = config.paths.state_dir
-    with as_owner(state_dir), sole_daemon(state_dir), open_store(database_path(config)) as store:
+    with as_owner(state_dir), sole_daemon(state_dir), open_store(config.paths.database) as store:
         yield store
 
 
@@ -185,16 +184,16 @@ def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
             message = f"the command line changed the settings: {', '.join(removed)}"
             change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
 
-    if not database_path(config).exists():
-        raise NotFound(f"there is no database {database_path(config)} yet")
+    if not config.paths.database.exists():
+        raise NotFound(f"there is no database {config.paths.database} yet")
     with open_state(config) as store:
         trio.run(partial(Fleet(store, ChangeSignal()).change, remove, deletes_secrets=True))
 
 
 def save_backup(file: Path | None, target: IO[bytes]) -> None:
     config = load_settings(file, os.environ)
-    if not database_path(config).exists():
-        raise NotFound(f"there is no database {database_path(config)} yet")
+    if not config.paths.database.exists():
+        raise NotFound(f"there is no database {config.paths.database} yet")
     copy = config.paths.state_dir / "provd.copy.db"
     with open_state(config) as store:
         store.read(lambda db: back_up(db, copy))
@@ -232,6 +231,6 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
         for suffix, source in sources.items():
             with (directory / f"{backup.name}{suffix}").open("wb") as target:
                 copyfileobj(source, target)
-        kept = state_dir / KEPT if database_path(config).exists() else None
-        paused = restore(directory / backup.name, database_path(config), original=backup)
+        kept = state_dir / KEPT if config.paths.database.exists() else None
+        paused = restore(directory / backup.name, config.paths.database, original=backup)
     return kept, [f"{one.noun} {one.id} of {one.hostname}" for one in paused]

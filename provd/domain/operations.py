@@ -4,26 +4,14 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
-from attrs import evolve, field, frozen
+from attrs import evolve, frozen
 
-from provd.domain.baremetal.identity import Identity
-from provd.domain.baremetal.wipe import WipedDisk
-from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
-from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.guests.final_backup import FinalBackupPlan
-from provd.domain.guests.guest_orders import GuestOrders
-from provd.domain.guests.guest_progress import GuestProgress
-from provd.domain.hosts import HostId, OperationId, StaticAddress
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, State
-from provd.domain.provisioning.first_network import FirstNetwork
-from provd.domain.provisioning.layout import Layout
-from provd.domain.provisioning.manual_install import ManualInstall
 from provd.domain.provisioning.restore import Restore
-from provd.domain.provisioning.selftest import SelftestOrder
-from provd.domain.recovery.failback import ReturnOrders
-from provd.domain.recovery.replace import Replacement
 
 
 class Kind(StrEnum):
@@ -271,64 +259,30 @@ class Safeguards:
 
 @frozen(kw_only=True)
 class OperationOptions:
-    """The options of an operation, and facts about the host when it started."""
+    """What every operation can be told at its start: the host's place in the cluster, and how it goes away.
+
+    A kind that needs more has a subclass in its `options.py`.
+    """
 
     member: Node | None = None
-    """The host's entry in the cluster; None: there is none, or the cluster is unavailable."""
-    is_only_node: bool = False
+    """The host's entry in the cluster. None if it has none, or if the cluster is unavailable."""
     drain: bool = False
-    """Put it into HA maintenance before it leaves."""
+    """Whether the node goes into HA maintenance first."""
     guests: Guests = Guests.STAY
     keep_entry: bool = False
-    """Keep its entry in the cluster, and join again under it."""
-    machine: Identity | None = None
-    """Of that member, if it has the MAC address of the host."""
+    """Whether the node keeps its entry in the cluster, and joins again under it."""
     safeguards: Safeguards = Safeguards()
-    replacement: Replacement | None = None
-    onto: ManualInstall | None = None
-    """The operation takes this system, and offers no installer."""
-    temporary_key: bytes = field(default=b"", repr=False)
-    """The seed of the SSH key that this system accepts already."""
-    only: frozenset[str] | None = None
-    """A repair leaves all other unfinished steps alone."""
-    only_repository: bool = False
-    """Of its profile, only the free repository is applied."""
-    guest_orders: GuestOrders | None = None
-    stay_behind: tuple[GuestProgress, ...] = ()
-    """The guests that a rescue cannot bring up, although the owner has not left them out."""
-    already_running: tuple[GuestProgress, ...] = ()
-    """The guests that the owner wants started, and that run already."""
-    return_orders: ReturnOrders | None = None
-    selftest: SelftestOrder | None = None
     qdevice: bool = False
-    """The cluster has one."""
+    """Whether the cluster has a QDevice."""
     replication: bool = False
-    """provd suspends and completes the replication jobs of that member."""
-    is_scheduled: bool = False
-    """The schedule has started this update, so nobody attends it."""
-    may_restart: bool = False
-    """An update restarts the member if that is due."""
-    shut_down_guests: bool = False
-    """Guests that cannot move are off during that restart."""
-    unpin_kernel: bool = False
-    """That restart tries the newest kernel, and ends the pin if it works."""
+    """Whether provd suspends and completes the replication jobs of the node."""
     restore: Restore = Restore.ESSENTIALS
-    kept_address: StaticAddress | None = None
-    """The address of that member, which becomes an option of the host."""
-    first_network: FirstNetwork | None = None
-    accepted_boot_doubts: frozenset[str] = frozenset()
-    overridden: tuple[Check, ...] = ()
-    """The blocking checks that the operator overrode."""
-    disks: tuple[WipedDisk, ...] | None = None
-    """The known disks that a wipe erases or keeps. None: another kind of operation."""
-    layout: Layout | None = None
-    """How the host was installed."""
-    system_disks: DiskSelection | None = None
-    """The disks that the checks of a rebuild have shown."""
     test_minutes: int = 0
-    """How long the machine tests its memory before anything is erased. 0: no hardware test."""
-    trust_first_machine: bool = False
-    """The machine that gets the answer file joins without a confirmation."""
+    """How long the machine tests its memory before anything is erased. 0 means no hardware test."""
+
+    def steps_to_finish(self, unfinished: frozenset[str]) -> frozenset[str]:
+        """Return those of a host's unfinished steps that this operation may take up."""
+        return unfinished
 
 
 class Stage(StrEnum):

@@ -1,34 +1,16 @@
 """What a step works with."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from functools import partial
+from typing import TypeVar, cast
 
 from attrs import evolve, field, frozen
 
-from provd.baremetal.protection import Protection
-from provd.baremetal.pxe.start_machine import NetworkStart
-from provd.cluster.create.create import ClusterCreation
-from provd.cluster.dead_node.power_check import OldMachines
-from provd.cluster.join.join import ClusterJoin
-from provd.cluster.leave.leave import ClusterLeave
-from provd.cluster.membership_lock import MembershipLock
-from provd.cluster.ok_to_stop.gate import Gate
-from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.config.provisioning import Config
 from provd.domain.errors import HostKeyMismatch, SshFailed
-from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
-from provd.domain.provisioning.manual_install import ManualInstall
-from provd.domain.recovery.last_node import Revival
-from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.profile.apply import HostProfiles
-from provd.host_os.restore.plan import Plan
-from provd.operations.progress.deadlines import HostDeadlines
-from provd.provisioning.preflight.last_check import LastCheck
-from provd.provisioning.selftest.machines import SelftestMachines
-from provd.provisioning.wipe.disks import DiskWipe
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
@@ -37,16 +19,11 @@ from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
 from provd.proxmox.ssh.kept_login import KeptLogins, LogIn
 from provd.proxmox.ssh.temporary_key import TemporaryKeys
-from provd.recovery.rescue.collect import RescueReader
 from provd.store import operations, steps, unfinished_steps
-from provd.store.baremetal import manual_installs
+from provd.store.database import Store
 from provd.store.host_changes import Fleet
-from provd.store.host_os import config_backup
-from provd.store.updates import pending
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
-from provd.updates.checks import NodeChecks
-from provd.updates.restart import Restart
 
 ASK_SECONDS = 90.0
 
@@ -54,9 +31,16 @@ INSTALLED = (State.FIRST_BOOT, State.JOINING)
 """The new system runs, and has got the temporary SSH key."""
 
 
+T = TypeVar("T")
+
+
 @frozen(kw_only=True, eq=False)
 class Services:
-    """The parts of the daemon that steps use."""
+    """The objects that steps use.
+
+    The fields are those of the layers below the engine. A package above it adds its own at the start, and a
+    step gets one by its class, as in `services[Gate]`. So the import rules decide what a step can reach.
+    """
 
     config: Config
     fleet: Fleet
@@ -65,26 +49,18 @@ class Services:
     keys: TemporaryKeys
     ssh_logins: KeptLogins
     passwords: ClusterPasswords
-    protection: Protection
-    network_start: NetworkStart
-    deadlines: HostDeadlines
-    leave: ClusterLeave
-    join: ClusterJoin
-    create: ClusterCreation
-    profiles: HostProfiles
-    old_system: SystemReader
-    old_machines: OldMachines
-    rescue_reader: RescueReader
-    replication: ReplicationGuard
     own_token: OwnToken
-    gate: Gate
-    last_check: LastCheck
-    node_checks: NodeChecks
-    membership_lock: MembershipLock
-    disk_wipe: DiskWipe
-    selftest_machines: SelftestMachines
-    remove_from_inventory: Callable[[Host], Awaitable[str]]
-    """Returns what to report. Raises `InventoryFailed`."""
+    by_class: dict[type, object] = field(factory=dict, init=False, repr=False)
+
+    @property
+    def store(self) -> Store:
+        return self.fleet.store
+
+    def add(self, *services: object) -> None:
+        self.by_class.update({type(service): service for service in services})
+
+    def __getitem__(self, kind: type[T]) -> T:
+        return cast(T, self.by_class[kind])
 
     def context(self, operation: Operation) -> "Context":
         password = self.passwords.of(operation.id)
@@ -104,16 +80,14 @@ class Context(OperationContext):
     @property
     def ending(self) -> Outcome | None:
         """The outcome of the operation, if that is decided."""
-        return self.fleet.store.read(lambda db: operations.get(db, self.operation.id)).ending
+        return self.store.read(lambda db: operations.get(db, self.operation.id)).ending
 
     def has_done(self, step: str) -> bool:
-        rows = self.fleet.store.read(lambda db: steps.of(db, self.operation.id))
+        rows = self.store.read(lambda db: steps.of(db, self.operation.id))
         return any(row.name == step and row.outcome is Outcome.DONE for row in rows)
 
     def plans(self, step: str) -> bool:
-        return any(
-            row.name == step for row in self.fleet.store.read(lambda db: steps.of(db, self.operation.id))
-        )
+        return any(row.name == step for row in self.store.read(lambda db: steps.of(db, self.operation.id)))
 
     async def include(self, *names: str) -> None:
         """Add steps to the plan, if this kind of operation has them."""
@@ -121,7 +95,7 @@ class Context(OperationContext):
 
     def has_unfinished(self, step: str) -> bool:
         """Whether the host has a leftover that this step resolves."""
-        return step in self.fleet.store.read(lambda db: unfinished_steps.steps(db, self.host_id))
+        return step in self.store.read(lambda db: unfinished_steps.steps(db, self.host_id))
 
     async def mark_unfinished(self, step: str, message: str) -> None:
         """Show `message` on the host until `step` has succeeded. Call this before making the change."""
@@ -136,37 +110,8 @@ class Context(OperationContext):
         return self.services.keys.ssh(self)
 
     @property
-    def onto(self) -> ManualInstall | None:
-        return self.fleet.store.read(lambda db: manual_installs.of(db, self.operation.id))
-
-    @property
     def has_temporary_key(self) -> bool:
         return self.host.state in INSTALLED and self.ending is not Outcome.DONE
-
-    async def restore_plan(self) -> Plan | None:
-        """None: no files were saved, or the host's identity is not verified because it joins no cluster."""
-        old_system, snapshot = self.services.old_system, self.snapshot
-        if snapshot is None or not self.services.access.joins(self.host):
-            return None
-        old = await old_system.settings(self, snapshot)
-        if old is None:
-            return None
-        return old_system.plan(self.host, old, snapshot.facts.restore, self.safeguards.archive_room)
-
-    @property
-    def revival(self) -> Revival | None:
-        """Not None: the host comes back as the last node of its cluster."""
-        pinned = self.fleet.store.read(lambda db: config_backup.pinned(db, self.host_id))
-        return pinned.facts.revival if pinned is not None else None
-
-    @property
-    def is_first_node(self) -> bool:
-        """Whether it has no cluster to join, because it makes one."""
-        return self.services.access.creates(self.host) or self.revival is not None
-
-    @property
-    def update_progress(self) -> pending.Progress:
-        return self.fleet.store.read(lambda db: pending.progress(db, self.operation.id))
 
     @property
     def avoided_node(self) -> str:
@@ -217,7 +162,3 @@ class Context(OperationContext):
                 if is_new:
                     await report_lost(self, exc)
                 await pauses.wait()
-
-
-def restart_of(context: Context) -> Restart:
-    return Restart(context.ask, context.run_name, context.node)

@@ -1,6 +1,7 @@
 """What a kind of operation is."""
 
 from collections.abc import Callable, Mapping, Sequence
+from typing import Any
 
 from attrs import frozen
 
@@ -29,8 +30,12 @@ class Phase:
 @frozen(kw_only=True)
 class Definition:
     phases: Sequence[Phase]
-    on_start: Callable[[Services, Change, Host, Operation, OperationOptions], None]
-    """Runs in the transaction that locks the host. Raises `Refused`: then the operation does not start."""
+    options: type[OperationOptions] = OperationOptions
+    on_start: Callable[[Services, Change, Host, Operation, Any], None]
+    """Runs in the transaction that locks the host, and gets an instance of `options`.
+
+    Raises `Refused`: then the operation does not start.
+    """
     on_run: Callable[[Context], None] = lambda _: None
     """Checks that the operation can go on: at its start, and after each restart of provd or pause."""
     on_resume: Hook = lambda *_: None
@@ -44,6 +49,8 @@ class Definition:
     """A failure lists the unfinished steps of the host. False: this kind leaves none."""
     warns: bool = False
     """What its steps return is a warning in its result, although it has succeeded."""
+    is_urgent: bool = False
+    """Guests are down until it ends, so its steps wait only briefly for a backup of provd."""
     strict: bool = False
     """The operation fails at its end if a step was incomplete."""
 

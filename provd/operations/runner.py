@@ -68,8 +68,13 @@ _LEVELS: Mapping[Outcome, Level] = {
 class Workflow(Protocol):
     """What an operation does. The methods `on_…` run inside the operation's transactions."""
 
-    def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-        """Raises `Refused` if the operation is impossible: then it does not start."""
+    def on_start(
+        self, change: Change, host: Host, operation: Operation, options: OperationOptions | None
+    ) -> None:
+        """Save what the operation needs. Without options, it gets the defaults of its kind.
+
+        Raises `Refused` if the operation is impossible: then it does not start.
+        """
 
     async def run(self, operation: Operation) -> Reason | None:
         """Take the steps that are left. Returns what went wrong without failing the operation."""
@@ -129,11 +134,11 @@ class Operations:
 
         def begin(change: Change) -> Operation:
             host = host_of(change)
-            chosen = options or OperationOptions()
+            test_minutes = options.test_minutes if options else 0
             operation = operations.open_(
-                change.db, host, kind, started_by, change.at, test_minutes=chosen.test_minutes
+                change.db, host, kind, started_by, change.at, test_minutes=test_minutes
             )
-            self._workflow.on_start(change, host, operation, chosen)
+            self._workflow.on_start(change, host, operation, options)
             return operation
 
         await self._fleet.authority.require()

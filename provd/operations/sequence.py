@@ -10,23 +10,17 @@ from functools import partial
 import trio
 from attrs import evolve, frozen
 
-from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
 from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, Reason, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
 from provd.domain.steps import StepRow
-from provd.operation_registry import KINDS
 from provd.operations.context import Context, Services
-from provd.operations.progress.failures import RETRY
-from provd.operations.resume.catch_up import note_departure, note_moved_guests
-from provd.operations.resume.comparison import require_current
-from provd.operations.resume.copy_first import copy_first
+from provd.operations.copy_first import copy_first
+from provd.operations.registry import Registry
 from provd.operations.runner import explain
 from provd.operations.step import Situation, Step, Undo
 from provd.operations.unfinished import list_not_done, unpin_if_restored
-from provd.operations.unrecorded import derive_rows
-from provd.provisioning.rebuild.steps.temporary_key import can_retry
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, departures
 from provd.store.database import Db
@@ -38,21 +32,27 @@ NOTHING_UNDONE = "provd is outdated or locked out, so it undoes nothing on the h
 
 @frozen(eq=False)
 class Sequencer:
+    """Plans, runs and undoes the steps of operations. It is the `Workflow` of `runner.py`."""
+
     services: Services
+
+    @property
+    def registry(self) -> Registry:
+        return self.services[Registry]
 
     def plan(self, kind: Kind, host: Host, options: OperationOptions) -> list[StepRow]:
         """The steps of an operation that would start now."""
-        situation = self.services.fleet.store.read(lambda db: self._situation(db, host, options))
-        return [row for row in KINDS[kind].plan(situation) if row.planned]
+        situation = self.services.store.read(lambda db: self._situation(db, host, options))
+        return [row for row in self.registry.kinds[kind].plan(situation) if row.planned]
 
     def rows(self, operation: Operation) -> list[StepRow]:
         def read(db: Db) -> list[StepRow]:
             return steps.of(db, operation.id) or [row for row in self._derive(db, operation) if row.planned]
 
-        return self.services.fleet.store.read(read)
+        return self.services.store.read(read)
 
     def will_erase(self, operation: Operation) -> bool:
-        known = KINDS[operation.kind].steps
+        known = self.registry.kinds[operation.kind].steps
         return any(known[row.name].erases for row in self.rows(operation) if row.outcome is None)
 
     def cancel_effects(self, operation: Operation) -> list[str]:
@@ -64,7 +64,7 @@ class Sequencer:
         return [*_left_by(context, skipped), *effects]
 
     async def run(self, operation: Operation) -> Reason | None:
-        fleet, kind = self.services.fleet, KINDS[operation.kind]
+        fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
         await self._record(operation)
         context = self.services.context(operation)
         kind.on_run(context)
@@ -92,16 +92,20 @@ class Sequencer:
             elif step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
         left += _left_by(context, skipped)
-        owed = context.fleet.store.read(lambda db: unfinished_steps.of(db, context.host_id))
-        said = context.fleet.store.read(lambda db: _step_in_cause(db, operation, outcome))
-        if KINDS[operation.kind].names_unfinished_steps:
+        owed = context.store.read(lambda db: unfinished_steps.of(db, context.host_id))
+        said = context.store.read(lambda db: _step_in_cause(db, operation, outcome))
+        if self.registry.kinds[operation.kind].names_unfinished_steps:
             left += [one.message for one in owed if one.step != said]
-        advice = [RETRY] if can_retry(context) else []
+        advice = self.registry.retry_advice(context)
         reason = evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
-        return KINDS[operation.kind].explain(context, reason)
+        return self.registry.kinds[operation.kind].explain(context, reason)
 
-    def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-        kind = KINDS[operation.kind]
+    def on_start(
+        self, change: Change, host: Host, operation: Operation, options: OperationOptions | None
+    ) -> None:
+        kind = self.registry.kinds[operation.kind]
+        options = options or kind.options()
+        assert isinstance(options, kind.options), f"a {operation.noun} has other options"
         rows = kind.plan(self._situation(change.db, host, options))
         baselines.put(change.db, operation.id, host)
         kind.on_start(self.services, change, host, operation, options)
@@ -109,36 +113,33 @@ class Sequencer:
         steps.start_next(change.db, operation.id, change.at)
 
     async def before_resume(self, operation: Operation) -> None:
-        context = self.services.context(operation)
-        await require_current(context)
-        await note_moved_guests(context)
+        await self.registry.before_resume(self.services.context(operation))
 
     async def before_cancel(self, operation: Operation) -> None:
-        context = self.services.context(operation)
-        await note_moved_guests(context)
-        await note_departure(context)
+        await self.registry.before_cancel(self.services.context(operation))
 
     def on_resume(self, change: Change, host: Host) -> None:
         operation = operations.active_on(change.db, host.id)
         assert operation is not None, "it is this one"
-        KINDS[operation.kind].on_resume(self.services, change, host, operation)
+        self.registry.kinds[operation.kind].on_resume(self.services, change, host, operation)
 
     def on_success(self, change: Change, operation: Operation) -> None:
         assert operation.host_id is not None, "a host with an operation is not removed"
         host = hosts.get(change.db, operation.host_id)
         self.services.passwords.forget(operation.id)
         list_not_done(change.db, host.id, steps.not_done(change.db, operation.id))
-        KINDS[operation.kind].on_success(self.services, change, host, operation)
-        unpin_if_restored(change.db, host.id)
+        self.registry.kinds[operation.kind].on_success(self.services, change, host, operation)
+        unpin_if_restored(self.registry, change.db, host.id)
 
     def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
         self.services.passwords.forget(operation.id)
         decided = operations.get(change.db, operation.id)
-        KINDS[operation.kind].on_failure(self.services, change, host, decided)
-        unpin_if_restored(change.db, host.id)
+        self.registry.kinds[operation.kind].on_failure(self.services, change, host, decided)
+        unpin_if_restored(self.registry, change.db, host.id)
 
     async def _take_steps(self, operation: Operation) -> None:
-        fleet, known = self.services.fleet, KINDS[operation.kind].steps
+        fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
+        known = kind.steps
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
             step, context = known[row.name], self.services.context(operation)
             if step.keeps_login:
@@ -146,7 +147,7 @@ class Sequencer:
             elif context.has_temporary_key:
                 context.forget_logins()  # The step can also change the host through `context.ssh`.
             if step.is_irreversible:
-                await copy_first(context, step.title)
+                await copy_first(context, step.title, is_urgent=kind.is_urgent)
                 self.services.ssh_logins.forget()
             try:
                 outcome, detail = Outcome.DONE, await step.do(context) or ""
@@ -156,7 +157,7 @@ class Sequencer:
             await fleet.change(partial(_finish, context, step, outcome, detail))
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
-        known, first, last = KINDS[operation.kind].steps, [], []
+        known, first, last = self.registry.kinds[operation.kind].steps, [], []
         for row in reversed(self.rows(operation)):
             step = known[row.name]
             if row.undone:
@@ -173,12 +174,13 @@ class Sequencer:
             options=options,
             joins=self.services.access.joins(host, db),
             pinned=config_backup.pinned(db, host.id) is not None,
-            owed=owed if options.only is None else owed & options.only,
-            done=steps.done_since(db, host.id, *BEGIN_A_SYSTEM),
+            owed=options.steps_to_finish(owed),
+            done=steps.done_since(db, host.id, *self.registry.installing_steps),
         )
 
     def _derive(self, db: Db, operation: Operation) -> list[StepRow]:
-        return derive_rows(db, operations.get(db, operation.id), partial(self._situation, db))
+        stored = operations.get(db, operation.id)
+        return self.registry.derive_rows(self.registry.kinds, db, stored, partial(self._situation, db))
 
     async def _record(self, operation: Operation) -> None:
         """Save the steps of an operation that an earlier release has started."""

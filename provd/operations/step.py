@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from attrs import frozen
 
 from provd.domain.errors import Reason
+from provd.domain.hosts import Host
 from provd.domain.operations import OperationOptions
 from provd.operations.context import Context
 
@@ -26,6 +27,9 @@ class Situation:
     @property
     def is_member(self) -> bool:
         return self.options.member is not None
+
+
+SituationOf = Callable[[Host, OperationOptions], Situation]
 
 
 @frozen
@@ -63,6 +67,8 @@ class Step:
     is_irreversible: bool = False
     """It begins, or lets a machine begin, what cannot be undone. A recovery copy precedes it, and it
     uses no earlier SSH login."""
+    prevents_retry: bool = False
+    """An operation that fails in it cannot be retried from the join, because a retry does not repeat it."""
     restores: bool = False
     """While it is a leftover, the host is only half restored, and its snapshot stays pinned."""
     commits: Reason | None = None

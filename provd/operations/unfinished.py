@@ -7,19 +7,17 @@ from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
 from provd.domain.steps import StepRow
-from provd.operation_registry import KINDS
+from provd.operations.registry import Registry
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
-RESTORING = frozenset(step.name for kind in KINDS.values() for step in kind.steps.values() if step.restores)
 
-
-def unpin_if_restored(db: Db, host_id: HostId) -> None:
+def unpin_if_restored(registry: Registry, db: Db, host_id: HostId) -> None:
     """Let the next snapshot count, if the host works and has got everything back."""
     works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
-    if works and not RESTORING & unfinished_steps.steps(db, host_id):
+    if works and not registry.restoring_steps & unfinished_steps.steps(db, host_id):
         config_backup.unpin(db, host_id)
 
 
@@ -30,7 +28,7 @@ def list_not_done(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> None:
             unfinished_steps.put_failure(db, host_id, row.name, f"“{row.title}” was not completed.")
 
 
-def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
+def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: str) -> None:
     """An operator has resolved a leftover, or accepts it. Raises `Conflict` and `NotFound`."""
     host = hosts.get(change.db, host_id)
     # An operation can wait for the owner to give up a copy that is set aside.
@@ -45,6 +43,6 @@ def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
         )
     unfinished_steps.dismiss(change.db, host_id, step)
     if busy is None:  # A running operation still needs the snapshot that it has pinned.
-        unpin_if_restored(change.db, host_id)
+        unpin_if_restored(registry, change.db, host_id)
     message = f"{by} dismissed an unfinished step: {found[step]}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

@@ -12,6 +12,7 @@ from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stag
 from provd.domain.text.secrets import Secret
 from provd.store import activity
 from provd.store.cluster import departures, safeguards
+from provd.store.database import Store
 from provd.store.host_changes import Fleet
 from provd.store.host_os import config_backup, profile_steps
 from provd.store.host_os.profile_steps import ProfileStep
@@ -29,9 +30,11 @@ class OperationContext:
     @node.default
     def _node(self) -> str:
         operation = self.operation
-        return self.fleet.store.read(
-            lambda db: departures.name_in_cluster(db, operation.id, operation.hostname)
-        )
+        return self.store.read(lambda db: departures.name_in_cluster(db, operation.id, operation.hostname))
+
+    @property
+    def store(self) -> Store:
+        return self.fleet.store
 
     @property
     def host(self) -> Host:
@@ -46,9 +49,9 @@ class OperationContext:
     @property
     def snapshot(self) -> ConfigBackup | None:
         """The one to restore: the pinned one. An operation that installs nothing can also use the latest."""
-        pinned = self.fleet.store.read(lambda db: config_backup.pinned(db, self.host_id))
+        pinned = self.store.read(lambda db: config_backup.pinned(db, self.host_id))
         if pinned is None and self.operation.kind in (Kind.PROFILE, Kind.REPAIR):
-            return self.fleet.store.read(lambda db: config_backup.latest(db, self.host_id))
+            return self.store.read(lambda db: config_backup.latest(db, self.host_id))
         return pinned
 
     @property
@@ -60,7 +63,7 @@ class OperationContext:
     @property
     def departure(self) -> Departure | None:
         """The host's former cluster membership, and how far it has left it now. None: it was no member."""
-        return self.fleet.store.read(lambda db: departures.of(db, self.operation.id))
+        return self.store.read(lambda db: departures.of(db, self.operation.id))
 
     @property
     def must_leave(self) -> bool:
@@ -76,17 +79,17 @@ class OperationContext:
     def was_paused(self) -> bool:
         """Then its record may lack what has happened since. Before 0.7.0, a restore logged no pause."""
         events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
-        is_logged = self.fleet.store.read(lambda db: activity.has_in(db, self.operation.id, events))
+        is_logged = self.store.read(lambda db: activity.has_in(db, self.operation.id, events))
         return is_logged or bool(self.operation.paused)
 
     @property
     def safeguards(self) -> Safeguards:
-        return self.fleet.store.read(lambda db: safeguards.of(db, self.operation.id))
+        return self.store.read(lambda db: safeguards.of(db, self.operation.id))
 
     @property
     def profile_steps(self) -> Sequence[ProfileStep]:
         """The steps of the host's profile that this operation has planned or taken."""
-        return self.fleet.store.read(lambda db: profile_steps.of(db, self.operation.id))
+        return self.store.read(lambda db: profile_steps.of(db, self.operation.id))
 
     def activity(self, event: Event, message: str, level: Level = Level.INFO) -> NewActivity:
         """A line for the operation's activity log."""

@@ -18,6 +18,7 @@ from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Outlook, Updates
 from provd.host_os.apt.checks import apt_advice, check_updates
+from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.kernels.pins import check_unpin
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
@@ -25,7 +26,7 @@ from provd.provisioning.preflight.checks.own_machine import check_provd
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
-from provd.updates.pending import READ_SECONDS, PendingUpdates
+from provd.updates.pending import PendingUpdates
 
 WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
 

@@ -2,21 +2,21 @@
 
 from attrs import evolve
 
-from provd.cluster.drain import shutdown
+from provd.cluster.ceph import steps as ceph
+from provd.cluster.drain import end_move, shutdown
 from provd.cluster.drain import steps as guests
 from provd.cluster.final_backup import restore
 from provd.cluster.replication import steps as replication
 from provd.domain.activity import Event, NewActivity
 from provd.domain.hosts import Host
-from provd.domain.operations import Departure, Kind, Operation, OperationOptions
-from provd.host_os.ceph import steps as ceph
+from provd.domain.operations import Departure, Kind, Operation
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Situation, Step
-from provd.recovery.move import steps as move
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
 from provd.store.updates import pending
+from provd.updates.options import UpdateOptions
 from provd.updates.steps import fencing, old_kernels, packages, prepare, reboot, restart, result, verify
 
 STARTED = {
@@ -28,7 +28,7 @@ STARTED = {
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: UpdateOptions
 ) -> None:
     """The departure stays at its first stage, because the member never leaves."""
     assert options.member is not None, "the checks require it"
@@ -62,7 +62,7 @@ def _always_if_unfinished(step: Step) -> Step:
 
 def _was_drained(it: Situation) -> bool:
     """The move of the only node involves no HA maintenance."""
-    return guests.END_MAINTENANCE.name in it.owed or not move.GO_BACK.when(it)
+    return guests.END_MAINTENANCE.name in it.owed or not end_move.GO_BACK.when(it)
 
 
 _EMPTYING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
@@ -113,6 +113,7 @@ UPDATE = Definition(
         ),
         *_RESTARTING,
     ],
+    options=UpdateOptions,
     on_start=_start,
     strict=True,
 )
@@ -126,6 +127,7 @@ RESTART = Definition(
         ),
         *_RESTARTING,
     ],
+    options=UpdateOptions,
     on_start=_start,
     strict=True,
 )
@@ -145,6 +147,7 @@ MAINTENANCE = Definition(
             ],
         )
     ],
+    options=UpdateOptions,
     on_start=_start,
 )
 
@@ -159,13 +162,14 @@ RETURN = Definition(
                 _if_unfinished(ceph.END_NOOUT),
                 _if_unfinished(replication.RESUME_REPLICATION),
                 evolve(guests.END_MAINTENANCE_AND_WAIT, when=_was_drained),
-                move.GO_BACK,
+                end_move.GO_BACK,
                 *restore.STEPS,
                 _if_unfinished(guests.RETURN_GUESTS),
                 evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
             ],
         )
     ],
+    options=UpdateOptions,
     on_start=_start,
     strict=True,
 )

@@ -15,6 +15,7 @@ from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import UpdateReport, Updates
 from provd.host_os.apt import commands, download
+from provd.host_os.apt.commands import READ_SECONDS
 from provd.host_os.apt.replies import parse_updates
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
@@ -27,8 +28,6 @@ from provd.store.updates import pending
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.result.complete_later import complete_results
 
-READ_SECONDS = 240.0
-"""apt needs two minutes to give up a repository that does not answer."""
 LOOK_SECONDS = 120.0
 """Pause between two searches for members that are due."""
 AGAIN_AFTER_FAILURE = timedelta(minutes=30)

@@ -7,13 +7,14 @@ from attrs import frozen
 from provd.cluster.ok_to_stop.replication import jobs_of
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
-from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
+from provd.domain.operations import Guests, Kind, Operation, Safeguards
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import NodeOptions, Rollout, Window
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport
 from provd.updates.checks import CheckedNode, GuestChoice, NodeChecks
+from provd.updates.options import UpdateOptions
 
 
 @frozen(kw_only=True)
@@ -148,7 +149,7 @@ async def _start(
     restart: bool = False,
 ) -> Operation:
     found.report.raise_if_blocked()
-    options = OperationOptions(
+    options = UpdateOptions(
         member=found.facts.member,
         drain=drain,
         guests=Guests.chosen(move=True, restart=found.choice.restart_guests),

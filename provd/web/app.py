@@ -89,36 +89,44 @@ def create_app(parts: Parts) -> QuartTrio:
             auth=server.auth,
         ),
         parts.fleet,
-        AccountLogin(parts.cluster_connection, parts.store, lambda: parts.config.proxmox.sign_in),
+        AccountLogin(parts.proxmox.connection, parts.store, lambda: parts.config.proxmox.sign_in),
     )
     compression.install(app)
-    app.register_blueprint(boot.blueprint(parts.boot_scripts, parts.installer_requests, parts.live_reports))
+    app.register_blueprint(
+        boot.blueprint(
+            parts.provisioning.callbacks.boot_scripts,
+            parts.provisioning.callbacks.installer_requests,
+            parts.provisioning.callbacks.live_reports,
+        )
+    )
     app.register_blueprint(
         boot_files.blueprint(
-            parts.boot.files,
-            parts.boot_scripts,
-            base_url=lambda: parts.boot.base_url(server),
-            mac_of=parts.boot.neighbours.mac_of,
-            heard=parts.boot_policy.heard,
+            parts.baremetal.boot.files,
+            parts.provisioning.callbacks.boot_scripts,
+            base_url=lambda: parts.baremetal.boot.base_url(server),
+            mac_of=parts.baremetal.boot.neighbours.mac_of,
+            heard=parts.baremetal.boot_policy.heard,
         )
     )
     app.register_blueprint(hosts_api.blueprint(parts))
     app.register_blueprint(operations_api.blueprint(parts))
-    app.register_blueprint(boot_progress.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
-    app.register_blueprint(power.blueprint(parts.power))
-    app.register_blueprint(boot_once.blueprint(parts.tool_starter))
+    app.register_blueprint(
+        boot_progress.blueprint(parts.fleet, parts.baremetal.trail, parts.baremetal.boot.recorder)
+    )
+    app.register_blueprint(power.blueprint(parts.baremetal.power))
+    app.register_blueprint(boot_once.blueprint(parts.baremetal.tool_starter))
     pages = Pages(
         parts.server_types,
         parts.store,
         lambda known: navigation.counts(parts, known),
         parts.fleet.page_signal,
     )
-    app.register_blueprint(images.blueprint(parts.image_jobs, pages))
+    app.register_blueprint(images.blueprint(parts.baremetal.image_jobs, pages))
     app.register_blueprint(
-        image_downloads.blueprint(parts.config, parts.image_jobs, parts.cluster_connection.survey)
+        image_downloads.blueprint(parts.config, parts.baremetal.image_jobs, parts.proxmox.connection.survey)
     )
-    app.register_blueprint(doctor.blueprint(parts.doctor, parts.notifier, pages))
-    app.register_blueprint(notifications.blueprint(parts.notifier))
+    app.register_blueprint(doctor.blueprint(parts.admin.doctor, parts.monitoring.notifier, pages))
+    app.register_blueprint(notifications.blueprint(parts.monitoring.notifier))
     app.register_blueprint(heartbeat.blueprint(parts))
     logins = command_logins.Logins()
     app.register_blueprint(command_logins.blueprint(parts.fleet, logins))
@@ -175,8 +183,8 @@ def create_app(parts: Parts) -> QuartTrio:
         bounds=lambda: parts.store.read(activity.bounds),
         change_signal=parts.fleet.page_signal,
         downloads=event_stream.Downloads(
-            current=lambda: [boot_progress.progress_view(one) for one in parts.downloads.current()],
-            change_signal=parts.downloads.change_signal,
+            current=lambda: [boot_progress.progress_view(one) for one in parts.baremetal.downloads.current()],
+            change_signal=parts.baremetal.downloads.change_signal,
         ),
     )
 

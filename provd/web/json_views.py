@@ -11,6 +11,7 @@ from typing import Annotated, Literal, TypedDict
 
 import attrs
 
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.pxe.mac_vendors import vendor_of
 from provd.config.server_types import ServerType
 from provd.domain.activity import Activity, Level
@@ -21,8 +22,7 @@ from provd.domain.operations import Kind, Operation, Outcome
 from provd.domain.provisioning.products import Product
 from provd.domain.updates.packages import Obstacle
 from provd.monitoring.health.nodes import NodeReport
-from provd.operations.progress.timeline import MILESTONES
-from provd.operations.progress.usual_times import Usual
+from provd.provisioning.progress.usual_times import Usual
 from provd.store.host_options import options_to_json
 
 View = Mapping[str, object]

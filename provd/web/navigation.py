@@ -24,9 +24,9 @@ def counts(parts: Parts, known: Mapping[str, int] | None = None) -> Mapping[str,
 
 def _counts(parts: Parts, known: Mapping[str, int]) -> Mapping[str, int]:
     if (updatable := known.get("/updates")) is None:
-        updatable = pending_of(list(parts.node_watch.reports().values()), {}, now()).updatable
+        updatable = pending_of(list(parts.monitoring.node_watch.reports().values()), {}, now()).updatable
     return {
         "/add": sum(not one.ignored for one in parts.store.read_cached(hosts.sightings)),
         "/updates": updatable,
-        "/recovery": len(at_risk(parts.forecasts.current())),
+        "/recovery": len(at_risk(parts.recovery.forecasts.current())),
     }

@@ -31,7 +31,7 @@ async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
 async def register(parts: Parts) -> Host:
     """A host without a cluster, so that its checks need nobody else."""
     options = HostOptions(cluster=Membership.NONE)
-    return await parts.host_registry.register(
+    return await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="nuc", hostname="nuc1", options=options), "a test"
     )
 
@@ -39,7 +39,7 @@ async def register(parts: Parts) -> Host:
 async def refused(parts: Parts, host: Host) -> str:
     """Why a rebuild is refused, although the operator forces it."""
     with pytest.raises(BlockedByChecks) as caught:
-        await parts.rebuild_starter.start(host.id, RebuildRequest(force="nuc1"), "a test")
+        await parts.provisioning.rebuild_starter.start(host.id, RebuildRequest(force="nuc1"), "a test")
     with pytest.raises(Conflict):
         await parts.operations.start(host.id, Kind.DECOMMISSION, "a test")
     [check] = caught.value.checks
@@ -49,14 +49,14 @@ async def refused(parts: Parts, host: Host) -> str:
 async def test_a_protected_host_cannot_be_rebuilt(parts: Parts) -> None:
     """Until the protection ends. It cannot start during a rebuild."""
     host = await register(parts)
-    await parts.host_registry.protect(host.id, "it has the photos", "a test")
+    await parts.provisioning.registry.protect(host.id, "it has the photos", "a test")
     assert await refused(parts, host) == "nuc1 is protected: it has the photos."
     with pytest.raises(Conflict, match="it has the photos"):
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
-    await parts.host_registry.protect(host.id, "", "a test")
-    await parts.rebuild_starter.start(host.id, RebuildRequest(force="nuc1"), "a test")
+    await parts.provisioning.registry.protect(host.id, "", "a test")
+    await parts.provisioning.rebuild_starter.start(host.id, RebuildRequest(force="nuc1"), "a test")
     with pytest.raises(Conflict, match="busy"):
-        await parts.host_registry.protect(host.id, "too late", "a test")
+        await parts.provisioning.registry.protect(host.id, "too late", "a test")
 
 
 async def test_the_machine_of_provd_is_protected(parts: Parts, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -69,7 +69,7 @@ async def test_the_node_with_the_guest_of_provd_is_protected(parts: Parts) -> No
     """Until the guest is on another node."""
     host = await register(parts)
     guest = Guest(vmid=104, kind="qemu", node="NUC1", name="provd", status="running")
-    parts.cluster_connection.own_guest.last = guest
+    parts.proxmox.connection.own_guest.last = guest
     assert await refused(parts, host) == "provd runs in guest 104 (provd) on nuc1."
-    parts.cluster_connection.own_guest.last = evolve(guest, node="nuc2")
-    assert parts.protection.reason(host) == ""
+    parts.proxmox.connection.own_guest.last = evolve(guest, node="nuc2")
+    assert parts.baremetal.protection.reason(host) == ""

@@ -49,7 +49,7 @@ async def measure(directory, size, works):
                 if work == "idle":
                     await idle_hour(parts.config, found[work])
                 else:
-                    checked = await parts.rollouts.check(*DRY_RUNS[work])
+                    checked = await parts.updates.rollouts.check(*DRY_RUNS[work])
                     assert [facts.is_online for _, facts in checked] == [True] * size
     return found
 

@@ -40,7 +40,6 @@ from provd.domain.operations import Kind, Outcome
 from provd.store import activity, hosts, operations
 from provd.store.database import Db, Store, now, open_store
 from provd.store.host_changes import Change
-from provd.wiring import database_path
 from web.page_lab import FACTS
 
 REBUILDS_EACH = 2
@@ -63,7 +62,7 @@ new PerformanceObserver((list) => window.longTasks.push(...list.getEntries().map
 @contextmanager
 def database(lab: Homelab) -> Iterator[Store]:
     """While the daemon is away."""
-    with open_store(database_path(load_config(lab.world.lab.configuration, {}))) as store:
+    with open_store(load_config(lab.world.lab.configuration, {}).paths.database) as store:
         yield store
 
 

@@ -43,7 +43,6 @@ from provd.store.database import Db, now, open_store, timestamp  # noqa: E402
 from provd.store.host_changes import Change  # noqa: E402
 from provd.web.daemon_parts import Parts  # noqa: E402
 from provd.web.http.first_access import API_TOKEN_VARIABLE  # noqa: E402
-from provd.wiring import database_path  # noqa: E402
 from web.page_lab import FACTS  # noqa: E402
 
 TOKEN = "provd_" + "t" * 43
@@ -124,7 +123,7 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
             ]
 
         for operation in await parts.fleet.change(begin):
-            take = partial(parts.membership_lock.acquire, operation)
+            take = partial(parts.cluster.membership_lock.acquire, operation)
             trio.lowlevel.spawn_system_task(take)
         return Response(b"", status=204)
 
@@ -135,7 +134,7 @@ def with_peers(app: QuartTrio, parts: Parts) -> QuartTrio:
 def running(count: int, lines: int, *, slow: bool = False) -> Iterator["Daemon"]:
     with tempfile.TemporaryDirectory() as name:
         directory, port = Path(name), free_port()
-        with open_store(database_path(config_in(directory, port))) as store:
+        with open_store(config_in(directory, port).paths.database) as store:
             trio.run(store.write, partial(furnish, count=count, lines=lines))
         command = [sys.executable, __file__, "--serve", name, str(port), *(["--slow"] if slow else [])]
         with (directory / "log").open("w") as log, subprocess.Popen(command, stderr=log) as process:

@@ -19,7 +19,6 @@ from provd.admin.settings.layers import load_file
 from provd.domain.lifecycle import State
 from provd.store.database import open_store
 from provd.web.http import auth
-from provd.wiring import database_path
 from timeouts import TIMEOUT
 
 T = TypeVar("T")
@@ -64,7 +63,7 @@ class Homelab:
         return self.do(self._sign_in_link)
 
     async def _sign_in_link(self) -> str:
-        with open_store(database_path(load_file(self.world.lab.configuration, {}))) as store:
+        with open_store(load_file(self.world.lab.configuration, {}).paths.database) as store:
             return (await auth.create_sign_in_link(store, self.url)).reveal()
 
     # --- another operator, who uses the API ---

@@ -14,7 +14,6 @@ from provd.domain.activity import Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.store import activity
 from provd.store.database import Db, now, open_store
-from provd.wiring import database_path
 
 MANY = 1_200
 
@@ -39,7 +38,7 @@ def running(lab: Homelab) -> Json:
             )
             activity.append(db, told, now())
 
-    with open_store(database_path(load_config(lab.world.lab.configuration, {}))) as store:
+    with open_store(load_config(lab.world.lab.configuration, {}).paths.database) as store:
         trio.run(store.write, chatter)
     lab.start()
     return operation

@@ -13,7 +13,6 @@ from provd.domain.activity import Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.store import activity
 from provd.store.database import Db, now, open_store, transaction
-from provd.wiring import database_path
 
 MANY = 10_000
 
@@ -62,7 +61,7 @@ def write(lab: Homelab, operation: Json, count: int, level: Level = Level.INFO) 
             for _ in range(count):
                 activity.append(db, new_activity, now())
 
-    with open_store(database_path(load_config(Path(lab.world.lab.configuration), {}))) as store:
+    with open_store(load_config(Path(lab.world.lab.configuration), {}).paths.database) as store:
         store.read(append)
     lab.call("PATCH", "/api/hosts/2", {"options": {}})
 

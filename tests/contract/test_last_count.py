@@ -5,7 +5,7 @@ from importlib.resources import files
 from provd.proxmox.read.survey import read_cluster
 from provd.proxmox.ssh.shell import shell
 
-COUNT = files("provd.updates").joinpath("restart.sh").read_text() + 'other_votes "$@"'
+COUNT = files("provd.cluster.drain").joinpath("restart.sh").read_text() + 'other_votes "$@"'
 
 
 async def test_a_node_counts_the_votes_of_the_others(pve):

@@ -7,10 +7,10 @@ from attrs import evolve
 
 from contract.backends import ROOT
 from contract.scratch import SIZE
+from provd.cluster.rescued_guests.commands import read_usb
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.backups import read_bound_jobs, read_content, read_contents
 from provd.proxmox.read.resources import read_offers, read_room
-from provd.recovery.failback.commands import read_usb
 
 
 async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, scratch):

@@ -9,12 +9,12 @@ from provd.cluster.guests.move_config import take_over_command
 from provd.cluster.old_volumes.datasets import read_datasets, rename_snapshots_command
 from provd.cluster.old_volumes.rename_command import rename_command
 from provd.cluster.replication.commands import switch_command
+from provd.cluster.rescued_guests import commands
 from provd.domain.recovery.old_volume_names import dated
 from provd.domain.recovery.paused_replication import PausedJob
 from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read.guests import read_storages
 from provd.proxmox.read.survey import read_jobs_without_run
-from provd.recovery.failback import commands
 
 
 async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):

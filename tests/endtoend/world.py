@@ -301,7 +301,7 @@ class World:
         if not isinstance(self.daemon, SimulatedDaemon):
             return await when(self.database.parent, look, right, pause=pause or 0.03)
         while True:
-            changed = self.daemon.parts.change_signal.next() if self.daemon.parts else trio.Event()
+            changed = self.daemon.parts.fleet.change_signal.next() if self.daemon.parts else trio.Event()
             if right(found := await look()):
                 return found
             await trio.sleep(pause)

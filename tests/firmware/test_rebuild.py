@@ -18,9 +18,9 @@ from deploy.lab.vm_lab.lan import SERVER
 from deploy.lab.vm_lab.machine import Firmware
 from deploy.lab.vm_lab.vm_lab import Json, VmLab, write_server_types
 from firmware.vm_labs import messages, needs_rack, running
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
 from provd.domain.lifecycle import Boots, State
-from provd.operations.progress.timeline import MILESTONES
 
 pytestmark = needs_rack
 

@@ -8,9 +8,9 @@ from attrs import evolve
 
 from endtoend.recovery.faulty_programs import held
 from fake_root import FakeRoot
+from provd.cluster.drain.restart import Restart
 from provd.domain.cluster.quorum import RequiredVotes
 from provd.host_os.running_services import parse_running, running_command
-from provd.updates.restart import Restart
 from timeouts import TIMEOUT
 
 SYSTEMCTL = """\

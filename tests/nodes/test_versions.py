@@ -11,9 +11,9 @@ from nodes.owner import CHANGES
 from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
 from nodes.test_update import customize
 from nodes.test_update import node as node
+from provd.cluster.join import match_versions
 from provd.domain.errors import Incomplete, UpdateFailed
 from provd.domain.lifecycle import State
-from provd.host_os.apt import match_versions
 from provd.operations.context import Context
 from provd.store import operations
 from provd.store.database import now

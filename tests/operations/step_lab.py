@@ -1,5 +1,6 @@
 """Takes single steps on a directory, with a real store and with stand-ins for the cluster."""
 
+from collections import defaultdict
 from contextlib import nullcontext
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
@@ -7,11 +8,25 @@ from unittest.mock import AsyncMock
 from attrs import frozen
 
 from fake_root import FakeRoot
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.lifecycle import State
 from provd.operations.context import Context
 from provd.store import activity, operations
 from provd.store import unfinished_steps as leftovers
 from web.page_lab import host_in
+
+
+class FakeServices(SimpleNamespace):
+    """Stands for `Services`. A service that the test has not set is an `AsyncMock`."""
+
+    def __init__(self, by_class=(), **fields):
+        super().__init__(**{"admin": AsyncMock(), **fields}, by_class=defaultdict(AsyncMock, by_class))
+
+    def __getitem__(self, kind):
+        return self.by_class[kind]
+
+    def __setitem__(self, kind, service):
+        self.by_class[kind] = service
 
 
 @frozen(kw_only=True)
@@ -35,12 +50,10 @@ class OnDirectory(Context):
 async def context_on(parts, machine):
     """Of a rebuild of pve1, whose new system runs."""
     host = await host_in(parts, State.FIRST_BOOT)
-    services = SimpleNamespace(
+    services = FakeServices(
+        {HostDeadlines: SimpleNamespace(deadline=lambda *_: nullcontext())},
         access=SimpleNamespace(creates=lambda _: False),
         keys=SimpleNamespace(expiry=lambda _: None, ssh=lambda _: None),
-        deadlines=SimpleNamespace(deadline=lambda *_: nullcontext()),
-        admin=AsyncMock(),
-        membership_lock=AsyncMock(),
     )
     operation = parts.store.read(lambda db: operations.active_on(db, host.id))
     return OnDirectory(fleet=parts.fleet, operation=operation, services=services, machine=machine)

@@ -11,6 +11,7 @@ from provd.domain.cluster.config_backup import NodeFacts
 from provd.domain.disks.contents import ZFS, Content
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Kind
+from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.provisioning.callbacks.disk_reports import _lost_copies
 from provd.recovery.replace.checks import copies
@@ -31,7 +32,7 @@ async def test_a_running_operation_keeps_the_settings_that_it_will_restore(parts
         unfinished_steps.list_paused_replication(db, one.id, 103, [], "It is set aside.")
         operation = operations.open_(db, one, Kind.REPLACE, "a test", change.at)
         config_backup.pin(db, one.id, config_backup.add(db, one.id, operation.id, NodeFacts(), change.at))
-        dismiss(change, one.id, unfinished_steps.paused_replication_step(103), "a test")
+        dismiss(REGISTRY, change, one.id, unfinished_steps.paused_replication_step(103), "a test")
         return unfinished_steps.of(db, one.id), config_backup.pinned(db, one.id) is not None
 
     assert await parts.fleet.change(give_up) == ([], True)

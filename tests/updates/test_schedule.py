@@ -10,6 +10,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.protection import Protection
+from provd.cluster.connect.forget import forget_cluster
 from provd.domain.activity import Event
 from provd.domain.checks import impossible
 from provd.domain.cluster.cluster import Guest
@@ -22,7 +23,6 @@ from provd.domain.updates.packages import Outlook, Package, UpdateReport, Update
 from provd.domain.updates.rollout import Window
 from provd.domain.updates.schedule import Schedule, Weekday
 from provd.monitoring.notifications import pending_updates
-from provd.provisioning.add.create_cluster import forget_cluster
 from provd.provisioning.preflight.run import PreflightReport
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal

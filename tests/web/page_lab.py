@@ -62,7 +62,7 @@ def config_in(folder: Path, auth: str = "off") -> Path:
 
 async def register(parts: Parts, name: str, number: int = 1, server_type: str = "compute") -> Host:
     mac = Mac.parse(f"52:54:00:00:00:{number:02x}")
-    return await parts.host_registry.register(
+    return await parts.provisioning.registry.register(
         HostDefinition(mac=mac, server_type=server_type, hostname=name), "a test"
     )
 
@@ -129,8 +129,8 @@ async def note(parts: Parts, message: str, host: Host, level: Level = Level.INFO
 
 
 async def sighted(parts: Parts, mac: Mac, address: str, via: str, firmware: str = "") -> None:
-    parts.trail.discovered_machines.sighted(mac, address, via, firmware)
-    assert await parts.trail.discovered_machines.write()
+    parts.baremetal.trail.discovered_machines.sighted(mac, address, via, firmware)
+    assert await parts.baremetal.trail.discovered_machines.write()
 
 
 app_of = lru_cache(maxsize=1)(create_app)

@@ -93,7 +93,7 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
     cluster = evolve(snapshot.survey.cluster, name="homelab").with_off(dead)
     releases = dict.fromkeys(names, "9.1.4")
     survey = evolve(snapshot.survey, at=at, cluster=cluster, guests=listed, releases=releases, replication=())
-    parts.cluster_monitor.last = evolve(snapshot, at=at, survey=survey, settled=survey)
+    parts.monitoring.cluster_monitor.last = evolve(snapshot, at=at, survey=survey, settled=survey)
     before = parts.store.read(node_readings.everyone)
     readings = {
         name: Reading(
@@ -107,7 +107,7 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
         for name in names
     }
 
-    parts.node_watch.history.note(readings, at)
+    parts.monitoring.node_watch.history.note(readings, at)
 
     def write(change: Change) -> None:
         node_readings.replace_all(change.db, readings)
@@ -123,8 +123,8 @@ async def add_nodes(parts: Parts, answers: Sequence[Updates | str | None], days_
 
     def write(change: Change) -> None:
         db, token = change.db, ApiToken("provd@pve!test", Secret("0" * 8))
-        parts.cluster_access.plan(db, "homelab", None)
-        parts.cluster_access.set_created(db, "127.0.0.1", ":".join(["AA"] * 32), token)
+        parts.proxmox.access.plan(db, "homelab", None)
+        parts.proxmox.access.set_created(db, "127.0.0.1", ":".join(["AA"] * 32), token)
         for host, answer in zip(registered, answers, strict=True):
             change.fact(host.id, Fact.IMPORTED, "imported")
             hosts.set_address(db, host.id, ip_address("127.0.0.1"), "")

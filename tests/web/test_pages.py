@@ -44,9 +44,9 @@ async def test_asks_for_the_password_only_without_a_file(parts: Parts) -> None:
     """An entered password is valid for one operation only."""
     host = await host_in(parts, State.FIRST_BOOT)
     assert "rebuild-password" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
-    parts.passwords.give(OperationId(1), Secret("hunter2"))
+    parts.proxmox.passwords.give(OperationId(1), Secret("hunter2"))
     assert "rebuild-password" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
-    parts.passwords.configured = Secret("hunter2")
+    parts.proxmox.passwords.configured = Secret("hunter2")
     assert "rebuild-password" not in Page(await html(parts, f"/hosts/{host.id}")).all("id")
 
 
@@ -149,9 +149,9 @@ async def test_pages_have_no_inline_scripts_or_styles(parts: Parts) -> None:
 
 async def test_pages_show_no_secret(parts: Parts) -> None:
     """Neither the root password hash, a password, nor the operation's key."""
-    parts.passwords.configured = Secret("hunter2")
+    parts.proxmox.passwords.configured = Secret("hunter2")
     sources = await every_page(parts)
-    parts.passwords.give(OperationId(1), Secret("correct-horse"))
+    parts.proxmox.passwords.give(OperationId(1), Secret("correct-horse"))
     sources["again"] = await html(parts, "/ops/1")
     keys = parts.store.read(lambda db: [operations.key(db, one.id) for one in operations.active(db)])
     lines = [key.public_line for key in keys if key is not None]

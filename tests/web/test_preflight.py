@@ -78,7 +78,7 @@ class World:
     async def register(self, name: str, options: HostOptions | None = None, number: int = 3) -> Host:
         member = self.cluster.read().nodes.get(name)
         mac = Mac.parse(default_mac(member.nodeid) if member else f"52:54:00:00:00:{number:02}")
-        return await self.parts.host_registry.register(
+        return await self.parts.provisioning.registry.register(
             HostDefinition(mac=mac, server_type="compute", hostname=name, options=options or HostOptions()),
             "a test",
         )
@@ -294,14 +294,14 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         hangs,
         unknown,
         lambda name: None,
-        parts.rebuild_starter.preflight.stop_facts_reader,
-        parts.cluster_access,
-        parts.protection,
-        parts.power,
-        parts.rebuild_starter.preflight.install_facts,
-        RestorationReader(parts.config, parts.old_system),
-        parts.node_machines,
-        NodeReader(parts.node_machines.admin, parts.cluster_connection),
+        parts.provisioning.rebuild_starter.preflight.stop_facts_reader,
+        parts.proxmox.access,
+        parts.baremetal.protection,
+        parts.baremetal.power,
+        parts.provisioning.rebuild_starter.preflight.install_facts,
+        RestorationReader(parts.config, parts.host_os.system_reader),
+        parts.proxmox.node_machines,
+        NodeReader(parts.proxmox.node_machines.admin, parts.proxmox.connection),
     )
     report = run_checks(await preflight.collect(host.id))
     assert [check.name for check in report.blockers] == ["cluster"]

@@ -89,7 +89,7 @@ async def test_the_header_marks_the_current_section(
 async def test_a_page_opens_if_its_numbers_fail(
     parts: Parts, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr(type(parts.forecasts), "current", lambda _: 1 / 0)
+    monkeypatch.setattr(type(parts.recovery.forecasts), "current", lambda _: 1 / 0)
     assert "page-count" not in await html(parts, "/doctor")
     assert "ZeroDivisionError" in caplog.text
 

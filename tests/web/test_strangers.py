@@ -84,7 +84,9 @@ async def lan(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[
         open_parts(example_config(tmp_path, server_types=SERVER_TYPES), {}) as parts,
         trio.open_nursery() as nursery,
     ):
-        host = await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+        host = await parts.provisioning.registry.register(
+            HostDefinition(mac=MAC, server_type="nuc"), "a test"
+        )
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
         [(_, port)] = await nursery.start(server.serve, create_app(parts), [server.listen("127.0.0.1:0")])
         yield Lan(parts, host, port)
@@ -125,7 +127,7 @@ async def test_many_requests_do_not_stop_a_rebuild(lan: Lan, attack: tuple[str, 
     assert statuses[:50].count(429) == 0
     assert 429 in statuses
     await lan.the_rebuild_continues()
-    await lan.parts.trail.discovered_machines.write()
+    await lan.parts.baremetal.trail.discovered_machines.write()
     assert await lan.parts.fleet.write_pending()
     assert len(lan.parts.store.read(lambda db: activity.after(db, 0, 100))) < 25
 
@@ -133,6 +135,8 @@ async def test_many_requests_do_not_stop_a_rebuild(lan: Lan, attack: tuple[str, 
 async def test_forged_dhcp_requests_do_not_stop_a_network_boot(lan: Lan) -> None:
     """The real machine is still offered iPXE."""
     for _ in range(100):
-        lan.parts.boot_policy.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
-    assert not lan.parts.boot_policy.policy(MAC).looping
+        lan.parts.baremetal.boot_policy.heard(
+            Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server")
+        )
+    assert not lan.parts.baremetal.boot_policy.policy(MAC).looping
     await lan.the_rebuild_continues()

@@ -132,13 +132,13 @@ class Home:
 
     def _is_copying(self):
         """A stride would end the minute of a hanging node and the hour of the whole attempt at once."""
-        return self.parts is not None and self.parts.recovery.copies.lock.locked()
+        return self.parts is not None and self.parts.admin.self_backup.copies.lock.locked()
 
     def _is_changing(self):
         if self.parts is None:
             return False
         active = self.parts.store.read_cached(operations.active)
-        return any(not one.paused for one in active) or self.parts.recovery.handover.is_owed
+        return any(not one.paused for one in active) or self.parts.admin.self_backup.handover.is_owed
 
     async def request(self, method, path, body=None):
         headers = {"authorization": f"Bearer {TOKEN}"}

@@ -30,6 +30,9 @@ from provd.store import hosts
 from provd.store.baremetal import power, wipes
 from provd.store.host_changes import Fleet
 
+POWER_SECONDS = 8.0
+"""Time limit for the power driver of the host."""
+
 BY_HAND = "start or restart the machine by hand, and choose network boot (F12 on most machines)"
 
 DRIVER_SECONDS = 60.0

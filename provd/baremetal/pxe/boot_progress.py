@@ -17,6 +17,7 @@ from datetime import datetime, timedelta
 import trio
 from attrs import Factory, define, evolve, frozen
 
+from provd.baremetal.progress.timeline import ExpectedContact, Setting, expected_after
 from provd.baremetal.pxe.discovered_machines import DiscoveredMachines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.machine_contacts import Contact, Hop
@@ -24,7 +25,6 @@ from provd.domain.errors import StoreUnavailable
 from provd.domain.hosts import Discovery, Host, HostId, Mac
 from provd.domain.lifecycle import Boots
 from provd.domain.text.untrusted_json import one_line
-from provd.operations.progress.timeline import ExpectedContact, Setting, expected_after
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
 from provd.store.change_signal import ChangeSignal

@@ -93,10 +93,10 @@ async def _images(library: ImageLibrary, request: list[str]) -> object:
 async def _cluster(parts: Parts, request: list[str]) -> object:
     match request:
         case ["POST"]:
-            await parts.cluster_monitor.look(check_ssh=True)
+            await parts.monitoring.cluster_monitor.look(check_ssh=True)
             return fields.findings(cluster_view(parts))
         case ["DELETE", "members", name]:
-            await parts.cluster_connection.known.forget(name)
+            await parts.proxmox.connection.known.forget(name)
             return None
     raise _unknown(request)
 
@@ -108,7 +108,7 @@ async def _hosts(parts: Parts, request: list[str], body: Json) -> object:
         case ["POST", number, "rebuild"]:  # This is always a dry run.
             wanted = parse_body(RebuildRequest, json.dumps(body).encode())
             return fields.preflight(
-                report_view(*await parts.rebuild_starter.check(HostId(int(number)), wanted))
+                report_view(*await parts.provisioning.rebuild_starter.check(HostId(int(number)), wanted))
             )
     raise _unknown(request)
 

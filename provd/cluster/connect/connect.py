@@ -6,13 +6,13 @@ provd stores such a cluster like one that it has created. The password is only u
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from datetime import datetime
-from typing import Annotated
+from typing import Annotated, Protocol
 
 import trio
 from attrs import evolve, field, frozen
 
-from provd.admin.settings.settings import Settings
 from provd.cluster.connect.address import read_fingerprint, resolve
+from provd.cluster.connect.forget import forget_cluster, not_undone, require_no_operations
 from provd.cluster.connect.grant import Grant, Granted
 from provd.cluster.connect.login import log_in
 from provd.cluster.connect.revoke import Verifier, key_remains, revoke, user_remains
@@ -25,7 +25,6 @@ from provd.domain.cluster.quorum import WITHOUT_QDEVICE
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
-from provd.provisioning.add.create_cluster import forget_cluster, not_undone, require_no_operations
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.api.client import ApiClient, ClusterStatus
 from provd.proxmox.connection import ClusterConnection
@@ -43,6 +42,12 @@ DISCONNECTED = "the cluster was disconnected. Destroy it in Proxmox VE"
 WRITE_SECONDS = 10.0
 REVOKE_SECONDS = 45.0
 """For each member."""
+
+
+class SshPortSetting(Protocol):
+    """The part of provd's stored settings that a connection can change."""
+
+    async def use_ssh_port(self, port: int, *, by: str) -> None: ...
 
 
 @frozen(kw_only=True)
@@ -79,7 +84,7 @@ class ClusterConnector:
     connection: ClusterConnection
     node_keys: NodeKeys
     fleet: Fleet
-    settings: Settings
+    settings: SshPortSetting
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
 
     @property

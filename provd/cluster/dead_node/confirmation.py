@@ -8,6 +8,7 @@ from datetime import timedelta
 from functools import partial
 
 from provd.cluster.dead_node.heartbeat import read_heartbeat_age
+from provd.cluster.dead_node.power_check import OldMachines
 from provd.domain.baremetal.power import PowerState
 from provd.domain.operations import Operation
 from provd.operations.context import Context
@@ -44,13 +45,13 @@ async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
             await record_sign_of_life(context)
         else:
             return ""
-    power, _ = await context.services.old_machines.power_of(context.host)
+    power, _ = await context.services[OldMachines].power_of(context.host)
     return "" if power is PowerState.OFF else reason
 
 
 async def _is_recorded(context: Context) -> bool:
     await context.fleet.write_pending()
-    return context.fleet.store.read(lambda db: signs_of_life.is_recorded(db, context.operation))
+    return context.store.read(lambda db: signs_of_life.is_recorded(db, context.operation))
 
 
 async def _has_new_heartbeat(context: Context) -> bool:

@@ -4,10 +4,10 @@ import shlex
 
 from attrs import evolve
 
+from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.recovery_options import GuestRecovery, Place
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
-from provd.recovery.rescue.sources import boot_disk
 
 
 def with_way_to_detach(found: GuestRecovery, stored: StoredGuest) -> GuestRecovery:

@@ -6,7 +6,7 @@ from contextlib import suppress
 import trio
 from attrs import Factory, frozen
 
-from provd.baremetal.power.control import PowerControl
+from provd.baremetal.power.control import POWER_SECONDS, PowerControl
 from provd.domain.baremetal.power import PowerFailed, PowerState
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import NodeMachine
@@ -14,7 +14,6 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.manual_install import ManualInstall
-from provd.provisioning.preflight.collect import POWER_SECONDS
 from provd.proxmox.api.client import check_certificate
 from provd.proxmox.read.node_machines import PROBE_SECONDS, NodeMachines
 from provd.store.cluster import node_machines

@@ -108,7 +108,7 @@ class GuestMigration:
 
     async def move_back(self, context: OperationContext, objection: Objection) -> None:
         """Raises `Incomplete` at the end if a guest could not move back."""
-        moved = context.fleet.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
+        moved = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
         if not moved:
             return
         try:

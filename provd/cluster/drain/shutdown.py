@@ -11,11 +11,13 @@ import trio
 from attrs import evolve
 
 from provd.cluster.drain import steps
+from provd.cluster.drain.restart import restart_of
 from provd.cluster.guests import autostart
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.text.wording import duration
-from provd.operations.context import Context, restart_of
+from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.commands.leave import ignore_command, manage_command
 from provd.store import unfinished_steps
@@ -25,9 +27,7 @@ POLL_SECONDS = 2.0
 
 
 def _owed(context: Context, step: Step) -> Sequence[str]:
-    return context.fleet.store.read(
-        lambda db: unfinished_steps.unfinished_guests(db, context.host_id, step.name)
-    )
+    return context.store.read(lambda db: unfinished_steps.unfinished_guests(db, context.host_id, step.name))
 
 
 def unfinished_starts(context: Context) -> frozenset[int]:
@@ -55,7 +55,7 @@ async def mark_start_unfinished(context: Context, vmids: frozenset[int]) -> froz
 
 
 async def _leave_ha(context: Context) -> str:
-    staying = {one.vmid for one in await context.services.gate.guests_to_shut_down(context)}
+    staying = {one.vmid for one in await context.services[Gate].guests_to_shut_down(context)}
     services = await context.services.admin.services_on(context.node, None)
     return await take_from_ha(context, [one.sid for one in services if one.vmid in staying and not one.stays])
 

@@ -7,13 +7,15 @@ from attrs import evolve
 
 from provd.cluster.drain.migrate import GuestMigration
 from provd.cluster.drain.version_lag import too_old_for
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.ok_to_stop.gate import Gate
+from provd.cluster.rescued_guests.rename_volumes import make_way_back
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step, Undo
-from provd.recovery.failback.rename_volumes import make_way_back
 from provd.store import unfinished_steps
 
 
@@ -26,8 +28,8 @@ def _moves(it: Situation) -> bool:
 
 
 async def _start_maintenance(context: Context) -> None:
-    await context.services.gate.wait_for_tasks(context)
-    await context.services.gate.require_safe_drain(context)
+    await context.services[Gate].wait_for_tasks(context)
+    await context.services[Gate].require_safe_drain(context)
     if not context.has_unfinished(END_MAINTENANCE.name):
         services = await context.services.admin.services_on(context.node, context.password)
         moving = ", ".join(service.sid for service in services if not service.stays)
@@ -35,7 +37,7 @@ async def _start_maintenance(context: Context) -> None:
         await context.mark_unfinished(
             END_MAINTENANCE.name, f"It is in {'HA ' * bool(moving)}maintenance{effect}."
         )
-    await context.services.leave.drain(context)
+    await context.services[ClusterLeave].drain(context)
 
 
 async def _concerns_ha(context: Context) -> bool:
@@ -54,7 +56,7 @@ async def _end_maintenance(context: Context) -> None:
         await context.report(Event.MAINTENANCE_ENDED, f"the maintenance of {node} has ended")
         return
     try:
-        await context.services.gate.require_safe_return(context)
+        await context.services[Gate].require_safe_return(context)
     except ClusterFailed as exc:
         raise context.incomplete(Event.MAINTENANCE_REMAINS, f"{node} stays in HA maintenance: {exc}") from exc
     try:
@@ -101,7 +103,9 @@ async def _end_maintenance_and_wait(context: Context) -> str:
 
 async def _undo_maintenance(context: Context) -> None:
     """HA accepts no command for a node that has left."""
-    if context.has_unfinished(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
+    if context.has_unfinished(END_MAINTENANCE.name) and await context.services[ClusterLeave].is_listed(
+        context
+    ):
         await _end_maintenance(context)
         await context.resolve(END_MAINTENANCE.name)
 
@@ -116,12 +120,12 @@ def _maintenance_on_cancel(context: Context) -> Iterator[str]:
 async def _move(context: Context) -> None:
     context = await context.with_password()
     await GuestMigration(context.services.admin).move_away(
-        context, partial(context.services.gate.next_moves, context)
+        context, partial(context.services[Gate].next_moves, context)
     )
 
 
 def _guests_on_cancel(context: Context) -> Iterator[str]:
-    for one in context.fleet.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
+    for one in context.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
         if one.step == RETURN_GUESTS.name:
             yield f"{one.message} They stay there until you repair or rebuild {context.node}."
 

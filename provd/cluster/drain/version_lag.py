@@ -4,10 +4,10 @@ import re
 from collections.abc import Sequence
 
 from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.cluster.join.match_versions import MATCH_VERSIONS, read_installed, record_lags
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.updates.versions import RUN_MACHINES, Lag, lags, may_lack_machine
-from provd.host_os.apt.match_versions import MATCH_VERSIONS, read_installed, record_lags
 from provd.operations.context import Context
 from provd.proxmox.read import guests
 from provd.store import steps, unfinished_steps
@@ -47,7 +47,7 @@ def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
     """provd has reported these very versions, and the owner has dismissed the leftover since."""
     if context.has_unfinished(MATCH_VERSIONS.name):
         return False
-    store, host_id = context.fleet.store, context.host_id
+    store, host_id = context.store, context.host_id
     installed = store.read(lambda db: steps.last_planned(db, host_id, *BEGIN_A_SYSTEM))
     return store.read(lambda db: stored_lags.accepted(db, host_id, installed)).issuperset(behind)
 

@@ -12,6 +12,8 @@ from provd.cluster.guests import temporary_options
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.stalls import reporting_stall
 from provd.cluster.guests.transfer_progress import BACKUP_PROBE
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan, backups_that_stay
@@ -30,7 +32,7 @@ def is_planned(it: Situation) -> bool:
 
 
 def recorded(context: Context) -> Mapping[int, BackedUpGuest]:
-    return context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    return context.store.read(lambda db: final_backup.of(db, context.host_id))
 
 
 def _plan(context: Context) -> FinalBackupPlan:
@@ -49,7 +51,7 @@ async def _back_up_all(context: Context) -> str:
     """One after the other, so that a failure comes early and the servers run as long as possible."""
     for one in _plan(context).guests or ():
         if one.vmid not in recorded(context):
-            await context.services.gate.wait_for_tasks(context)
+            await context.services[Gate].wait_for_tasks(context)
         try:
             await _back_up(context, _continued(context, one))
         except (ClusterFailed, SshFailed) as exc:
@@ -131,7 +133,7 @@ async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: st
     except ClusterFailed as exc:
         failure = exc
     first = OperationId(int((backed_up_guest.backed_up_in or backed_up_guest.since).partition("-")[0]))
-    if context.fleet.store.read(lambda db: operations.has_installed_since(db, context.host_id, first)):
+    if context.store.read(lambda db: operations.has_installed_since(db, context.host_id, first)):
         try:
             await resources.read_room(context.ask, storage)
         except resources.Inactive:
@@ -186,7 +188,7 @@ def _stays(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> 
 async def _start_again(context: Context) -> str | None:
     """The node goes on with it if provd stops waiting. Once it has left, the leftover stays."""
     guests = recorded(context)
-    if not guests or not await context.services.leave.is_listed(context):
+    if not guests or not await context.services[ClusterLeave].is_listed(context):
         return None
     failed = await commands.resume(context.run, guests.values(), starts=True)
     back = {one.vmid for one in guests.values() if one.ran or one.since == context.run_name}

@@ -6,6 +6,7 @@ from provd.cluster.drain import shutdown
 from provd.cluster.final_backup import commands
 from provd.cluster.final_backup.back_up import is_planned, recorded
 from provd.cluster.guests import restore_steps
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.final_backup import backups_that_stay
@@ -20,7 +21,7 @@ from provd.store.host_changes import Change
 async def _bring_back(context: Context) -> str:
     if not (guests := recorded(context)):
         return "there are none"
-    await context.services.membership_lock.release(context.operation)  # Other hosts need not wait for this.
+    await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
     try:
         if failed := await commands.resume(context.run, guests.values(), starts=False):
             raise ClusterFailed("; ".join(f"guest {vmid}: {why}" for vmid, why in failed.items()))
@@ -31,7 +32,7 @@ async def _bring_back(context: Context) -> str:
         problems = await restore_steps.carry_out_in_order(context, orders, fates)
     except ClusterFailed as exc:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, f"its guests are not back: {exc}") from exc
-    progress = context.fleet.store.read(lambda db: guest_progress.of(db, context.operation.id))
+    progress = context.store.read(lambda db: guest_progress.of(db, context.operation.id))
     ordered = {one.vmid for one in orders}
     back = ordered & {one.vmid for one in progress if one.stage is GuestStage.DONE}
 

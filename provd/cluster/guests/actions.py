@@ -10,12 +10,16 @@ from functools import partial
 from attrs import evolve, frozen
 
 from provd.cluster.dead_node import confirmation
+from provd.cluster.dead_node.is_dead import is_dead
+from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.guests import ha, move_config, temporary_options, unfinished
 from provd.cluster.guests.backup_age import require_planned_age
 from provd.cluster.guests.move_config import UnfinishedMove
 from provd.cluster.guests.recheck import GuestObservation, GuestObserver, run_on_node
 from provd.cluster.guests.restore import restore, settle
 from provd.cluster.ok_to_stop.unavailable import why_takes_no_guest
+from provd.cluster.old_volumes.guard import ReplicationGuard
+from provd.cluster.rescued_guests.record import remember_home, restore_record
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -33,8 +37,6 @@ from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
-from provd.recovery.failback.record import remember_home, restore_record
-from provd.recovery.replace.checks import is_dead
 from provd.store import unfinished_steps
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
@@ -56,7 +58,7 @@ class GuestActions:
         look = await self._bring()
         if jobs := look.view.jobs_of(self.order.vmid):
             with suppress(ClusterFailed):  # The background job repeats it. The guest must not stay down.
-                await self.context.services.replication.check_jobs(evolve(look.view, jobs=jobs))
+                await self.context.services[ReplicationGuard].check_jobs(evolve(look.view, jobs=jobs))
         return look
 
     async def _bring(self) -> GuestObservation:
@@ -81,7 +83,7 @@ class GuestActions:
         await self.show(GuestStage.STARTING, node)
         if not await self.looks.is_running(look):
             if not self.order.target:  # A rescue has the consent before it changes anything.
-                tasks = context.fleet.store.read(lambda db: guest_orders.of(db, context.host_id, guest.vmid))
+                tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id, guest.vmid))
                 self._require_consent([key for one in tasks for key in one.came_without])
             await self._require_needs(look.stored, node)
             await self._require_home_off(look)
@@ -111,7 +113,7 @@ class GuestActions:
     def _service(self, look: GuestObservation) -> HaService | None:
         """None also if provd has taken it from HA, and gives it back later."""
         context, service = self.context, look.view.service(self.order.vmid)
-        taken = context.fleet.store.read(
+        taken = context.store.read(
             lambda db: unfinished_steps.unfinished_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
         )
         return None if service and service.state == "ignored" and service.sid in taken else service
@@ -294,7 +296,7 @@ class GuestActions:
         context, stored, guest = self.context, look.stored, look.found.guest
         await self.show(GuestStage.MOVING, target)
         await self._require_free(look)
-        if closed := context.fleet.store.read(lambda db: why_takes_no_guest(db, target, context.operation)):
+        if closed := context.store.read(lambda db: why_takes_no_guest(db, target, context.operation)):
             raise ClusterFailed(closed)
         await self._require_needs(stored, target, [*dropped, *restored])
         await ha.disable(context, look.view.service(guest.vmid))
@@ -315,7 +317,7 @@ class GuestActions:
         if restored:
             await unfinished.announce(context)
         await self._require_free(look)
-        before = context.fleet.store.read(lambda db: failback.of(db, context.host_id)).get(guest.vmid)
+        before = context.store.read(lambda db: failback.of(db, context.host_id)).get(guest.vmid)
         await context.fleet.change(remember)
         await self._set_came_without([one.key for one in stored.disks if one.key in dropped])
         home = context.node if restored else ""
@@ -352,7 +354,7 @@ class GuestActions:
 
     async def _require_free(self, look: GuestObservation) -> None:
         """Neither its old system nor HA may run the guest at the same time."""
-        guest, context, machines = look.found.guest, self.context, self.context.services.old_machines
+        guest, context, machines = look.found.guest, self.context, self.context.services[OldMachines]
         life = None
         if not guest.is_node_online:
             life = await (machines.recent_check if self.order.target else machines.look)(context.host)
@@ -419,7 +421,7 @@ class GuestActions:
 
     async def _pause_replication(self, look: GuestObservation) -> None:
         """Remove the guest's jobs before it moves, because nothing may depend on a step after that."""
-        guard, vmid = self.context.services.replication, self.order.vmid
+        guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
         if jobs := [job.id for job in look.view.jobs_of(vmid)]:
             await guard.pause(self.context.host, look.stored, jobs)
             await guard.remove_jobs(vmid, is_leaving=True)

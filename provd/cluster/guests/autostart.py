@@ -9,6 +9,7 @@ import trio
 
 from provd.cluster.drain.migrate import SETTLE_SECONDS
 from provd.cluster.guests import restore_steps
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import program_of
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -69,7 +70,7 @@ async def _mark_unfinished(context: Context, vmids: Iterable[int]) -> None:
 
 def _owed(context: Context) -> frozenset[int] | None:
     """None: provd has not listed them."""
-    owed = context.fleet.store.read(
+    owed = context.store.read(
         lambda db: unfinished_steps.unfinished_guests(db, context.host_id, START_GUESTS.name)
     )
     return frozenset(map(int, owed)) or None
@@ -94,7 +95,7 @@ def _is_replaced(context: Context) -> bool:
     snapshot = context.snapshot
     if snapshot is None or (taken_by := snapshot.operation_id) is None:
         return False
-    return context.fleet.store.read(lambda db: operations.get(db, taken_by)).kind is Kind.REPLACE
+    return context.store.read(lambda db: operations.get(db, taken_by)).kind is Kind.REPLACE
 
 
 async def _start_ready(context: Context) -> tuple[str, list[str]]:
@@ -104,7 +105,7 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
         return "", []
     await _mark_unfinished(context, (one.vmid for one in guests))
     # The members do not change any more, and other hosts must not wait for guests.
-    await context.services.membership_lock.release(context.operation)
+    await context.services[MembershipLock].release(context.operation)
     lacking = await _wait_for_needs(context, guests)
     problems = {n: f"guest {n} was not started, because {context.node} lacks {lacking[n]}" for n in lacking}
     if ready := [one for one in guests if one.vmid not in lacking]:
@@ -132,7 +133,7 @@ async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping
 
 async def _starting_at_boot(context: Context) -> Sequence[StoredGuest]:
     """A guest that has sat out starts only if it ran, and after its restore."""
-    later = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    later = context.store.read(lambda db: final_backup.of(db, context.host_id))
     return [
         one
         for one in await remains.read_guests(context.run, context.node)

@@ -9,7 +9,7 @@ from provd.store.recovery import replace
 
 def require_planned_age(context: Context, vmid: int, backup: Backup) -> None:
     """The owner can order an older one from the list of guests. Raises `ClusterFailed`."""
-    past = context.fleet.store.read(lambda db: replace.current(db, context.host_id))
+    past = context.store.read(lambda db: replace.current(db, context.host_id))
     if past is None or context.operation.kind is Kind.GUESTS:
         return
     for shown in (one.shown for one in past.restores if one.vmid == vmid and one.shown):

@@ -3,6 +3,7 @@
 import trio
 
 from provd.cluster.guests.recheck import GuestObserver
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import HaService
 from provd.domain.errors import ClusterFailed
@@ -49,7 +50,7 @@ async def disable(context: Context, service: HaService | None) -> bool:
 async def start(looks: GuestObserver, service: HaService, node: str) -> str:
     """Returns where it runs, because HA can choose another member."""
     context = looks.context
-    await context.services.gate.require_safe_start(context, service.vmid, node)
+    await context.services[Gate].require_safe_start(context, service.vmid, node)
     if service.state == "error":  # HA leaves this state only through `disabled`.
         await disable(context, service)
     await _set_state(context, service.sid, "started")

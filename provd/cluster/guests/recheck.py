@@ -10,16 +10,18 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import stopped_servers
+from provd.cluster.dead_node.rescue_cache import RescueCache
+from provd.cluster.dead_node.saved_config import dead_node
 from provd.cluster.guests.task_list import record
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.guest_orders import GuestOrder
 from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.text.wording import duration
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.context import Context
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guests import Run, StoredGuest
 from provd.proxmox.read.probe import AT_ONCE, ClusterView, NoAnswer, Probe, run_on
-from provd.recovery.replace.collect import dead_node
 from provd.system.ssh import Completed
 
 COMMAND_SECONDS = 600.0
@@ -56,10 +58,10 @@ class GuestObserver:
         view, dead = await ClusterView.read(context.services.admin), None
         if context.node not in view.online:
             member = view.cluster.node(context.node) if view.cluster is not None else None
-            dead = await dead_node(context.services.old_system, context.host, member)
+            dead = await dead_node(context.services[SystemReader], context.host, member)
         run = partial(run_on_node, context)
         vmids, is_planned = [one.vmid for one in orders], any(one.target for one in orders)
-        defined = context.services.rescue_reader.remembered(context.host).storages if is_planned else None
+        defined = context.services[RescueCache].of(context.host).storages if is_planned else None
         guests, reader = await RecoveryReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
         return cls(context, reader, {one.vmid: one for one in guests})
 
@@ -81,7 +83,7 @@ class GuestObserver:
             vmids=vmids,
             down=down,
             is_rescue=bool(order.target),
-            opened=context.services.rescue_reader.remembered(context.host).opened if order.target else {},
+            opened=context.services[RescueCache].of(context.host).opened if order.target else {},
         )
         found = await reader.fate(guests[0], order.backup)
         await context.fleet.change(lambda change: record(change, context.host_id, [found], adds=False))

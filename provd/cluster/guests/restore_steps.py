@@ -23,7 +23,6 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import Volume
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
-from provd.recovery.replace import steps as replace_steps
 from provd.store import steps
 from provd.store.cluster import safeguards
 from provd.store.database import Db
@@ -39,9 +38,9 @@ Volumes = Mapping[str, frozenset[str]]
 
 def chosen(context: Context) -> list[GuestOrder]:
     """A guest that has sat out gets its final backup, unless the replacement names another one."""
-    sitting = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    sitting = context.store.read(lambda db: final_backup.of(db, context.host_id))
     orders = {vmid: one.order for vmid, one in sitting.items() if one.order is not None}
-    past = context.fleet.store.read(lambda db: replace.current(db, context.host_id))
+    past = context.store.read(lambda db: replace.current(db, context.host_id))
     for one in past.restores if past else ():
         own = orders.get(one.vmid, GuestOrder(vmid=one.vmid, action=GuestAction.RESTORE))
         orders[one.vmid] = evolve(
@@ -57,7 +56,7 @@ def given_up(context: Context) -> frozenset[int]:
         rebuild = steps.last_planned(db, context.host_id, *boot_steps.BEGIN_A_SYSTEM) or context.operation.id
         return safeguards.of(db, rebuild).given_up
 
-    return context.fleet.store.read(read)
+    return context.store.read(read)
 
 
 async def list_discarded_guests(context: Context) -> None:
@@ -91,7 +90,7 @@ def worth_trying(
 
     No repair could finish them. Those guests stay on the list, and `RESTORE_GUESTS` reports the loss.
     """
-    past = context.fleet.store.read(lambda db: replace.current(db, context.host_id))
+    past = context.store.read(lambda db: replace.current(db, context.host_id))
     hoped_for = {restore.vmid for restore in (past.restores if past else ()) if restore.shown is None}
     lost = hoped_for.intersection(fate.guest.vmid for fate in fates if fate.guest.has_no_backup)
     return [order for order in orders if order.backup or order.vmid not in lost]
@@ -106,7 +105,7 @@ async def carry_out_in_order(
 
 
 async def _restore(context: Context) -> str:
-    tried = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    tried = context.store.read(lambda db: final_backup.of(db, context.host_id))
     orders = [one for one in chosen(context) if one.vmid not in tried]
     try:
         fates = await settled_recoveries(context)
@@ -125,10 +124,10 @@ async def _restore(context: Context) -> str:
             )
     if problems:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, "; ".join(problems))
-    tasks = context.fleet.store.read(lambda db: guest_orders.of(db, context.host_id))
+    tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id))
     waiting = ", ".join(str(one.vmid) for one in tasks)
     said = f"these guests need attention: {waiting}" if waiting else "no guest needs attention"
-    if context.fleet.store.read(lambda db: failback.of(db, context.host_id)):
+    if context.store.read(lambda db: failback.of(db, context.host_id)):
         advice = f"its rescued guests stay where they are until `provd host return {context.host.hostname}`"
         await context.report(Event.GUEST_STAYS, advice)
         return f"{said}; {advice}"
@@ -139,7 +138,7 @@ async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
     view = await ClusterView.read(context.services.admin)
     if context.node not in view.online:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
-    others = context.fleet.store.read(lambda db: known_guests(db, context.host_id))
+    others = context.store.read(lambda db: known_guests(db, context.host_id))
     others = {*others, *given_up(context)}
     fates = await read_recoveries(partial(run_on_node, context), view, context.node, others)
     await context.fleet.change(partial(_record, context, fates, given_up(context), adds=adds))
@@ -171,4 +170,4 @@ def missing_disks(guest: StoredGuest, volumes: Volumes) -> Sequence[Volume]:
     return [one for one in guest.disks if one.storage and one.name not in volumes.get(one.storage, ())]
 
 
-RESTORE_GUESTS = Step(name=replace_steps.RESTORE_GUESTS, title="Check and restore its guests", do=_restore)
+RESTORE_GUESTS = Step(name="restore_guests", title="Check and restore its guests", do=_restore)

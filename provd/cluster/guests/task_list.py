@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.dead_node.disks import DeadNode, node_name
 from provd.cluster.dead_node.guests import read_recoveries
+from provd.cluster.dead_node.saved_config import dead_node
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, NotFound
 from provd.domain.guests.guest_orders import finding_of, is_open
@@ -14,7 +15,6 @@ from provd.domain.guests.recovery_options import GuestRecovery
 from provd.domain.hosts import Host, HostId
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read.probe import ClusterView, run_on
-from provd.recovery.replace.collect import dead_node
 from provd.store import hosts, operations
 from provd.store.database import Db
 from provd.store.guests import guest_orders

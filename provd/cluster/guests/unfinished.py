@@ -11,6 +11,7 @@ from provd.cluster.guests.move_config import UnfinishedMove
 from provd.cluster.guests.recheck import run_on_node
 from provd.cluster.guests.restore import left_volumes
 from provd.cluster.guests.transfer_progress import read_progress, restore_probe
+from provd.cluster.rescued_guests.record import forget_move
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete, SshFailed
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
@@ -18,7 +19,6 @@ from provd.operations.context import ASK_SECONDS, Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.read.guests import output_of
 from provd.proxmox.read.probe import each
-from provd.recovery.failback.record import forget_move
 from provd.store import unfinished_steps
 from provd.store.guests import guest_orders
 

@@ -28,7 +28,7 @@ _REPOSITORIES = files(__package__).joinpath("repositories.sh").read_text()
 
 
 def dead_servers(context: Context) -> Sequence[Server]:
-    return context.fleet.store.read(lambda db: servers_of(db, context.host_id))
+    return context.store.read(lambda db: servers_of(db, context.host_id))
 
 
 def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:

@@ -214,7 +214,7 @@ async def _own_name(context: OperationContext, session: Session) -> str:
 
 def was_added(context: OperationContext) -> bool:
     """Whether this operation has got as far as `pvecm addnode`."""
-    return context.fleet.store.read(
+    return context.store.read(
         lambda db: activity.has_in(db, context.operation.id, [Event.JOIN_PROGRESS, Event.JOIN_STARTED])
     )
 

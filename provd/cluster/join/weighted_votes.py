@@ -3,6 +3,7 @@
 from contextlib import AsyncExitStack
 from functools import partial
 
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.errors import ClusterFailed, ProfileFailed
 from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
@@ -53,7 +54,7 @@ async def _raise_votes(context: Context, run: Run) -> str:
 
 async def _restore(context: Context) -> str:
     """A repair takes the membership lock only for this step. A join has it already, and keeps it."""
-    context, lock = await context.with_password(), context.services.membership_lock
+    context, lock = await context.with_password(), context.services[MembershipLock]
     step = profile_steps.Step(
         title="votes",
         take=partial(_raise_votes, context),

@@ -8,10 +8,14 @@ from importlib.resources import files
 import trio
 from attrs import evolve, frozen
 
+from provd.baremetal.boot_steps import manual_install_of
 from provd.cluster.connect.revoke import accepts_token
 from provd.cluster.create.create import begin_first_node, wait_until_ready
+from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.last_node.facts import NEW_ID, held_back, open_cluster_files, still_running
+from provd.cluster.last_node.revival import revival_of
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.recognition import NodeMachine
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed, ProvdError
@@ -25,6 +29,7 @@ from provd.host_os.config_backup import etc_pve, transfer
 from provd.host_os.config_backup.diff_versions import ROOT_KEY
 from provd.host_os.config_backup.etc_pve.prepare import CLUSTER_ID, ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import PVE
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.tar import Entry
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -53,7 +58,7 @@ WRITE = files(etc_pve).joinpath("write.sh").read_text()
 
 async def require_others_off(context: Context, revival: Revival) -> None:
     """Raises `CannotInstall`."""
-    if running := await context.services.old_machines.running(revival.others):
+    if running := await context.services[OldMachines].running(revival.others):
         check = still_running(running)
         raise CannotInstall(check.message, advice=["Switch them off. If they work, replace the host again."])
 
@@ -65,7 +70,7 @@ def while_old_system_is_off(step: Step) -> Step:
     """
 
     async def do(context: Context) -> str | None:
-        if context.revival is None:
+        if revival_of(context) is None:
             return await step.do(context)
         is_over, detail, failure = False, None, None
         async with trio.open_nursery() as nursery:
@@ -87,7 +92,7 @@ def while_old_system_is_off(step: Step) -> Step:
 
 
 async def old_system_runs(context: Context) -> bool:
-    return await context.services.old_machines.api_answers(context.node, context.onto)
+    return await context.services[OldMachines].api_answers(context.node, manual_install_of(context))
 
 
 async def _until_old_system_runs(context: Context, scope: trio.CancelScope) -> None:
@@ -113,7 +118,7 @@ class LastNode:
 
     async def acquire_lock(self, context: Context) -> None:
         message = f"restoring the cluster {self.revival.cluster}"
-        await begin_first_node(context.services.membership_lock, context, message)
+        await begin_first_node(context.services[MembershipLock], context, message)
 
     async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
         """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
@@ -143,12 +148,12 @@ class LastNode:
 
     async def _read(self, context: Context) -> tuple[ClusterFiles, list[str]]:
         """Also returns the root key of the old system. The node's own files are those of its own snapshot."""
-        snapshot = context.fleet.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
-        saved = await open_cluster_files(context.services.old_system, snapshot) if snapshot else None
+        snapshot = context.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
+        saved = await open_cluster_files(context.services[SystemReader], snapshot) if snapshot else None
         if saved is None:
             cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
             raise JoinFailed(cause, advice=["Replace the host again."])
-        old = await context.services.old_system.settings(context, context.snapshot)
+        old = await context.services[SystemReader].settings(context, context.snapshot)
         if old is None:
             return saved, []
         own = {path.removeprefix(PVE): one for path, one in old.files.items() if path.startswith(PVE)}
@@ -197,7 +202,7 @@ class LastNode:
 
 async def _require_old_system_off(context: Context) -> None:
     """The old machine has the address of the new one, so only the certificate tells them apart."""
-    machines = context.services.old_machines.members
+    machines = context.services[OldMachines].members
     own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
     is_own = any(one.fingerprint == own for one in machines.connection.remembered())
     if not is_own and await machines.is_running(NodeMachine(name=context.node)):

@@ -3,16 +3,13 @@
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 
-from attrs import evolve
-
-from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.final_backup.back_up import look_again
 from provd.cluster.guests.restore_steps import list_discarded_guests
-from provd.cluster.leave.leave import ENABLE_SERVICES
-from provd.cluster.ok_to_stop.gate import stop_request_of
+from provd.cluster.leave.leave import ENABLE_SERVICES, ClusterLeave
+from provd.cluster.ok_to_stop.gate import Gate, stop_request_of
 from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
 from provd.domain.activity import Event, Level
-from provd.domain.errors import CannotInstall, ClusterFailed, InventoryFailed
+from provd.domain.errors import CannotInstall, ClusterFailed
 from provd.domain.lifecycle import State
 from provd.domain.operations import Stage
 from provd.operations.context import Context
@@ -21,7 +18,7 @@ from provd.store.cluster import departures
 from provd.store.host_changes import Change
 
 
-async def _release(
+async def release(
     context: Context,
     begin: Callable[[Change], None] = lambda change: None,
     also: Callable[[Context], Awaitable[None]] | None = None,
@@ -37,21 +34,7 @@ async def _release(
         change.note(context.activity(Event.CLUSTER_RELEASED, message))
         begin(change)
 
-    await context.services.gate.wait(context, released, also=also and partial(also, context))
-
-
-async def _release_for_rebuild(context: Context) -> None:
-    services, host = context.services, context.host
-
-    async def also(context: Context) -> None:
-        await services.last_check.run(context)
-        await look_again(context)
-
-    await _release(
-        context,
-        lambda change: offer_installer(services, change, host, context.operation),
-        also,
-    )
+    await context.services[Gate].wait(context, released, also=also and partial(also, context))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
@@ -75,14 +58,14 @@ async def _can_outdate_backups(context: Context) -> bool:
     plan = context.safeguards.sit_out
     if plan is None or not any(one.erased for one in plan.guests or ()):
         return False
-    return await context.services.leave.is_listed(context)
+    return await context.services[ClusterLeave].is_listed(context)
 
 
 async def _leave(context: Context) -> str:
     if await _can_outdate_backups(context):
         await look_again(context, opens_backups=False)
     if context.must_leave and context.host.state is State.PXE_READY:
-        await context.services.leave.leave_and_restart(await context.with_password())
+        await context.services[ClusterLeave].leave_and_restart(await context.with_password())
     if await _can_outdate_backups(context):
         raise CannotInstall(
             f"Nothing was erased. provd could not take {context.node} out of the cluster, so it could start "
@@ -94,13 +77,13 @@ async def _leave(context: Context) -> str:
 
 async def _leave_offline(context: Context) -> None:
     if context.must_leave:
-        await context.services.leave.leave_when_offline(await context.with_password())
+        await context.services[ClusterLeave].leave_when_offline(await context.with_password())
     await list_discarded_guests(context)
 
 
 async def _leave_for_good(context: Context) -> None:
     context = await context.with_password()
-    await context.services.leave.leave_for_good(context)
+    await context.services[ClusterLeave].leave_for_good(context)
     if advice := await _what_counts_on_it(context):
         await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
     if context.departure is not None and stop_request_of(context).erases:
@@ -126,17 +109,7 @@ async def _what_counts_on_it(context: Context) -> list[str]:
 
 
 async def _leave_ha_rules(context: Context) -> None:
-    await context.services.leave.remove_from_ha_rules(await context.with_password())
-
-
-async def _leave_inventory(context: Context) -> str:
-    try:
-        result = await context.services.remove_from_inventory(context.host)
-    except InventoryFailed as exc:
-        message = f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}"
-        raise context.incomplete(Event.INVENTORY_REMAINS, message) from exc
-    await context.report(Event.INVENTORY_REMOVED, result)
-    return result
+    await context.services[ClusterLeave].remove_from_ha_rules(await context.with_password())
 
 
 def _if_skipped(context: Context) -> str:
@@ -148,13 +121,12 @@ def _if_skipped(context: Context) -> str:
 RELEASE = Step(
     name="release",
     title="Wait until the cluster can do without it",
-    do=_release,
+    do=release,
     is_irreversible=True,
     when=lambda it: it.is_member,
-    undo=Undo(lambda context: context.services.leave.undo(context), 30, if_skipped=_if_skipped),
+    undo=Undo(lambda context: context.services[ClusterLeave].undo(context), 30, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
 )
-RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)
 LEAVE = Step(name="leave", title="Leave the cluster and restart", do=_leave, when=RELEASE.when)
 LEAVE_OFFLINE = Step(
     name="leave_offline", title="Make sure that it has left", do=_leave_offline, when=RELEASE.when
@@ -166,4 +138,3 @@ LEAVE_HA_RULES = Step(
     do=_leave_ha_rules,
     when=lambda it: it.is_member or RELEASE.name in it.done,
 )
-LEAVE_INVENTORY = Step(name="leave_inventory", title="Remove from the inventory", do=_leave_inventory)

@@ -59,7 +59,7 @@ PURPOSES = {
 
 def stop_request_of(context: OperationContext) -> StopRequest:
     """As it was decided when the operation started."""
-    departure, wanted, read = context.departure, context.safeguards, context.fleet.store.read
+    departure, wanted, read = context.departure, context.safeguards, context.store.read
     assert departure is not None, "only a node goes away"
     purpose = PURPOSES[context.operation.kind]
     selection = read(lambda db: disk_selections.find(db, context.operation.id))
@@ -83,7 +83,7 @@ def stop_request_of(context: OperationContext) -> StopRequest:
 
 
 def _restores_cluster(context: OperationContext) -> bool:
-    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     return context.operation.kind is Kind.MOVE or any(row.name == SAVE_CLUSTER for row in rows)
 
 
@@ -165,7 +165,7 @@ class Gate:
         reported = ""
         while True:
             changed = context.fleet.change_signal.next()
-            if not (reason := context.fleet.store.read(lambda db: earlier(db, context.operation))):
+            if not (reason := context.store.read(lambda db: earlier(db, context.operation))):
                 return
             if reason != reported:
                 reported = reason
@@ -199,7 +199,7 @@ class Gate:
 
     async def require_safe_drain(self, context: OperationContext) -> None:
         """Before HA moves the services of the node away. Raises `ClusterFailed`."""
-        if await self._copies(context, avoid=context.node) or context.fleet.store.read(Away.read).old_volumes:
+        if await self._copies(context, avoid=context.node) or context.store.read(Away.read).old_volumes:
             stop_request = stop_request_of(context)
             facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
             # By now, HA ignores the services that are to be shut down.
@@ -232,14 +232,14 @@ class Gate:
 
     async def _copies(self, context: OperationContext, *, avoid: str) -> Sequence[protected_volumes.Copy]:
         """An operator can override that the jobs are unknown, unless provd has set a copy aside."""
-        before = context.fleet.store.read(Away.read)
+        before = context.store.read(Away.read)
         try:
             jobs = await self.reader.admin.replication_jobs(context.password, avoid=avoid)
         except ClusterFailed:
             if before.set_aside:
                 raise
             return ()
-        return protected_volumes.behind_jobs(jobs, before | context.fleet.store.read(Away.read))
+        return protected_volumes.behind_jobs(jobs, before | context.store.read(Away.read))
 
     async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
         """Before provd changes Ceph. Returns the OSDs of the node. Raises `DeadlinePassed`."""
@@ -312,7 +312,7 @@ class Gate:
 
     async def may_be_off(self, context: OperationContext) -> frozenset[str]:
         """The other nodes that are in maintenance. Raises `ClusterFailed`."""
-        read = partial(context.fleet.store.read, partial(Away.read, except_for=context.operation.id))
+        read = partial(context.store.read, partial(Away.read, except_for=context.operation.id))
         before = read()
         member = await self.connection.member(context.password, avoid={context.node})
         listed_by_ha = await read_ha_maintenance(member)
@@ -321,7 +321,7 @@ class Gate:
     async def has_vote_to_spare(self, context: OperationContext) -> bool:
         """Whether the others keep their quorum if the node drops out now. Raises `ClusterFailed`."""
         off = await self.may_be_off(context)
-        changing = context.fleet.store.read(partial(Away.read, except_for=context.operation.id)).changing
+        changing = context.store.read(partial(Away.read, except_for=context.operation.id)).changing
         cluster = await self.reader.admin.cluster(context.password)
         return quorum_without(cluster, context.node, changing, off, can_lower_expected=False).allows_change
 
@@ -331,7 +331,7 @@ class Gate:
 
     async def _survey(self, context: OperationContext) -> StopFacts:
         """The facts from the API and the database. Raises `ClusterFailed`."""
-        read, away = context.fleet.store.read, partial(Away.read, except_for=context.operation.id)
+        read, away = context.store.read, partial(Away.read, except_for=context.operation.id)
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
         avoid = self.reader.admin.node_to_avoid(context.node) if may_be_alone else context.node

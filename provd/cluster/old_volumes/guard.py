@@ -17,6 +17,7 @@ from provd.cluster.old_volumes.volumes import (
     run_on_node,
 )
 from provd.cluster.replication import commands as replication
+from provd.cluster.rescued_guests import commands
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
@@ -27,7 +28,6 @@ from provd.proxmox.read import guests
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView
-from provd.recovery.failback import commands
 from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change, Fleet
 

@@ -5,13 +5,13 @@ from collections.abc import Collection, Sequence
 
 from attrs import evolve
 
+from provd.cluster.rescued_guests.devices import is_same_guest
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.hosts import Host
 from provd.domain.recovery.paused_replication import PausedJob, PausedReplication
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StoredGuest
-from provd.recovery.failback.devices import is_same_guest
 from provd.store import hosts, unfinished_steps
 from provd.store.cluster import paused_replication
 from provd.store.database import Db

@@ -9,6 +9,9 @@ from attrs import define, evolve, frozen
 
 from provd.cluster.old_volumes.datasets import read_datasets, rename_snapshots_command
 from provd.cluster.old_volumes.rename_command import rename_command
+from provd.cluster.rescued_guests.devices import HomeNode
+from provd.cluster.rescued_guests.observe import observe_home
+from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
@@ -21,9 +24,6 @@ from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
 from provd.proxmox.read.resources import read_room
-from provd.recovery.failback.collect import observe_home
-from provd.recovery.failback.devices import HomeNode
-from provd.recovery.failback.record import save_observation
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet

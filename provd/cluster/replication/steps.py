@@ -7,6 +7,8 @@ target of all its jobs.
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.replication import commands
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import ReplicationJob
@@ -31,7 +33,7 @@ async def _active_jobs(context: Context) -> Sequence[ReplicationJob]:
 
 
 def _suspended(context: Context) -> Sequence[str]:
-    return context.fleet.store.read(lambda db: unfinished_steps.jobs(db, context.host_id))
+    return context.store.read(lambda db: unfinished_steps.jobs(db, context.host_id))
 
 
 async def _suspend(context: Context) -> str:
@@ -48,15 +50,15 @@ async def _suspend(context: Context) -> str:
 async def keep_old_disks(context: Context) -> None:
     """Remove each job that would overwrite newer data on the node as soon as it joins."""
     if any(job.involves(context.node) for job in await _jobs(context)):
-        await context.services.replication.check_jobs(await ClusterView.read(context.services.admin))
+        await context.services[ReplicationGuard].check_jobs(await ClusterView.read(context.services.admin))
 
 
 async def _protect_old_volumes(context: Context) -> None:
     """The background job waits for the end of the operation, and repeats what fails here."""
-    for hostname, vmid in sorted(context.fleet.store.read(unfinished_steps.guests_with_paused_replication)):
+    for hostname, vmid in sorted(context.store.read(unfinished_steps.guests_with_paused_replication)):
         if hostname == context.host.hostname:
             with suppress(ClusterFailed, SshFailed):
-                await context.services.replication.resume(vmid)
+                await context.services[ReplicationGuard].resume(vmid)
 
 
 async def _enable(context: Context) -> None:
@@ -74,7 +76,7 @@ def _can_undo(context: Context) -> bool:
 
 
 async def _undo(context: Context) -> None:
-    if _can_undo(context) and await context.services.leave.is_listed(context):
+    if _can_undo(context) and await context.services[ClusterLeave].is_listed(context):
         await _enable(context)
         await context.report(Event.CLUSTER_UNDO, f"replication to {context.node} is enabled again")
         await context.resolve(RESUME_REPLICATION.name)

@@ -1,6 +1,5 @@
 """The mounts, disks and addresses of nodes, and the storages of their cluster."""
 
-import re
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import PurePosixPath
 from types import MappingProxyType
@@ -11,11 +10,9 @@ from attrs import Factory, evolve, field, frozen
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import Content
+from provd.domain.disks.system_disk import is_system_device
 from provd.domain.guests.infrastructure_guests import Servers, Service
 from provd.proxmox.read.services import FILE_SERVER, server_of
-
-SYSTEM_MOUNTS = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
-"""A new system has its own file systems for these."""
 
 
 @frozen
@@ -119,10 +116,3 @@ class ClusterLayout:
             node.neighbours[address] for node in nodes for address in addresses & node.neighbours.keys()
         )
         return self.servers.completed(evolve(service, resolved=resolved, macs=macs))
-
-
-def is_system_device(source: str, system_devices: Collection[str], root_pool: str) -> bool:
-    """Whether a device or dataset is one of these devices, in the root pool or in the group `pve`."""
-    name = re.sub(r"/dev/disk/by-(\w+)/", lambda by: f"{by[1].upper()}=", source.replace('"', ""))
-    in_pool = bool(root_pool) and name.removeprefix("/dev/zvol/").split("/")[0] == root_pool
-    return in_pool or name in system_devices or bool(re.match(r"/dev/pve/|/dev/mapper/pve-(?!-)", name))

@@ -9,12 +9,13 @@ from collections.abc import Collection
 
 from attrs import evolve, frozen
 
-from provd.cluster.storage.layout import SYSTEM_MOUNTS, ClusterLayout, NodeLayout
+from provd.cluster.storage.layout import ClusterLayout, NodeLayout
 from provd.domain.cluster.cluster import Storage
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, content
 from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.names import whole_disk
 from provd.domain.disks.recognition import is_called
+from provd.domain.disks.system_disk import SYSTEM_MOUNTS
 from provd.domain.guests.infrastructure_guests import Role, Service
 from provd.proxmox.read.services import of_storage
 

@@ -11,6 +11,9 @@ from provd.host_os.restore.kernel.drivers import LOADER
 from provd.proxmox.read.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
+READ_SECONDS = 240.0
+"""apt needs two minutes to give up a repository that does not answer."""
+
 NOT_STARTED = 3
 """Exit status of `log_command`."""
 LINES_AT_ONCE = 200

@@ -7,7 +7,7 @@ from typing import Any
 
 from attrs import evolve, frozen
 
-from provd.cluster.storage.layout import SYSTEM_MOUNTS, is_system_device
+from provd.domain.disks.system_disk import SYSTEM_MOUNTS, is_system_device
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import encode, parents
 from provd.proxmox.read.guest_config import GuestConfig

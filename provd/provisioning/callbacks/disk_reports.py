@@ -13,6 +13,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.baremetal.installer.disk_setup import serial_filter
 from provd.baremetal.installer.reports import UdevInfo, parse_live_info
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.baremetal.hardware import Disk, hardware_name
 from provd.domain.baremetal.identity import Match, compare
@@ -24,7 +25,6 @@ from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
 from provd.domain.hosts import Host, OperationId
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.recovery.failback import Spare
-from provd.operations.progress.deadlines import HostDeadlines
 from provd.provisioning.callbacks.active_host import ActiveHost
 from provd.store import hosts, operations, unfinished_steps
 from provd.store.baremetal import disk_selections, hardware, identities

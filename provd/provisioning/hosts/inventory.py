@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping
 from urllib.parse import quote
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.config.provisioning import Config, read_credential
 from provd.domain.errors import InventoryFailed
@@ -140,13 +140,20 @@ def summary(response: Response, token: Secret | None) -> str:
     return " ".join("".join(c if c.isprintable() else " " for c in line).split())[:240]
 
 
-async def remove_from_inventory(config: Config, environ: Mapping[str, str], host: Host) -> str:
-    section = config.infrastructure
-    if not section.base_url:
-        return "no inventory is configured"
-    token = read_credential(
-        config.credentials.infrastructure_token_file, "infrastructure-token", credentials_dir(environ)
-    )
-    async with open_client() as client:
-        await unregister(client, section.base_url, token, hardware_id_of(host))
-    return f"removed {host.hostname} from the inventory"
+@frozen(eq=False)
+class InventoryRemoval:
+    """Removes hosts from the inventory service of the configuration."""
+
+    config: Config
+    environ: Mapping[str, str] = field(repr=False)
+
+    async def remove(self, host: Host) -> str:
+        """Remove a host, and return what to report. Raises `InventoryFailed`."""
+        section = self.config.infrastructure
+        if not section.base_url:
+            return "no inventory is configured"
+        file = self.config.credentials.infrastructure_token_file
+        token = read_credential(file, "infrastructure-token", credentials_dir(self.environ))
+        async with open_client() as client:
+            await unregister(client, section.base_url, token, hardware_id_of(host))
+        return f"removed {host.hostname} from the inventory"

@@ -3,6 +3,10 @@
 import trio
 
 from provd.baremetal.power.control import BY_HAND
+from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.timeline import MILESTONES
+from provd.baremetal.protection import Protection
+from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.inspection import Inspection
 from provd.domain.errors import Conflict, DeadlinePassed
@@ -11,9 +15,8 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
-from provd.operations.progress.timeline import MILESTONES
 from provd.operations.step import Step
-from provd.provisioning.wipe.disks import check_can_go
+from provd.provisioning.wipe.disks import DiskWipe, check_can_go
 from provd.store import operations
 from provd.store.baremetal import inspections
 from provd.store.database import now
@@ -23,8 +26,8 @@ from provd.store.host_changes import Change
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
-    check_can_go(host, services.protection)
-    installer_access = services.disk_wipe.installer_access
+    check_can_go(host, services[Protection])
+    installer_access = services[DiskWipe].installer_access
     image = installer_access.find_live_image(change.db)
     if image is None:
         raise Conflict(f"no machine can boot the live system: {installer_access.live_problem}")
@@ -35,7 +38,7 @@ def _start(
 
 
 def _offer(services: Services, change: Change, host: Host, operation: Operation) -> None:
-    until = services.deadlines.installer_end(host, operation, change.at)
+    until = services[HostDeadlines].installer_end(host, operation, change.at)
     offer = Inspection(offered_at=change.at, offered_until=until)
     before = inspections.find(change.db, operation.id)
     if before is None or before.machine is None:
@@ -49,7 +52,7 @@ async def _wait_for_report(context: Context) -> str:
     if machine is None:
         with trio.move_on_after(max(0.0, (inspection.offered_until - now()).total_seconds())):
             async with trio.open_nursery() as nursery:
-                nursery.start_soon(context.services.network_start.run, host.id)
+                nursery.start_soon(context.services[NetworkStart].run, host.id)
                 machine = await fleet.found(host.id, lambda db: inspections.get(db, operation.id).machine)
                 nursery.cancel_scope.cancel()
     if machine is None:

@@ -9,12 +9,15 @@ from attrs import evolve
 
 from provd.baremetal.installer.first_boot import by_hand_command
 from provd.baremetal.installer.plan import plan_or_reason
+from provd.cluster.last_node.revival import is_first_node
 from provd.domain.activity import Event, Level
 from provd.domain.errors import CannotInstall, ClusterFailed, Incomplete, ProfileFailed, SshFailed
 from provd.domain.provisioning.install_plan import InstallPlan
 from provd.domain.provisioning.restore import Restore
 from provd.domain.text.wording import duration
 from provd.host_os.config_backup.saved_system import Settings
+from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.restore.operation_plan import restore_plan
 from provd.host_os.restore.plan import Plan
 from provd.host_os.scripts import cause
 from provd.operations.context import Context
@@ -32,7 +35,7 @@ PER_NODE_SECONDS = 30.0
 
 def _install_plan(context: Context) -> InstallPlan:
     services, host = context.services, evolve(context.host, hostname=context.node)
-    plan = plan_or_reason(services.config, services.profiles.server_types.of(host), host)
+    plan = plan_or_reason(services.config, services[HostProfiles].server_types.of(host), host)
     if isinstance(plan, str):
         raise CannotInstall(plan)
     return plan
@@ -40,14 +43,14 @@ def _install_plan(context: Context) -> InstallPlan:
 
 async def _restore_plan(context: Context) -> Plan:
     with suppress(Incomplete):  # The steps that restore report it.
-        if (plan := await context.restore_plan()) is not None:
+        if (plan := await restore_plan(context)) is not None:
             return plan
-    return Plan(Settings({}), Restore.CLEAN, context.services.profiles.of(context.host))
+    return Plan(Settings({}), Restore.CLEAN, context.services[HostProfiles].of(context.host))
 
 
 async def _first_boot(context: Context) -> str:
-    ssh, server_type = context.ssh, context.services.profiles.server_types.of(context.host)
-    fresh = context.fleet.store.read(lambda db: manual_installs.last(db, context.host_id))
+    ssh, server_type = context.ssh, context.services[HostProfiles].server_types.of(context.host)
+    fresh = context.store.read(lambda db: manual_installs.last(db, context.host_id))
     assert fresh is not None
     command = by_hand_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
     done = await evolve(ssh, port=fresh.ssh_port).run_command(context, command)
@@ -72,7 +75,7 @@ async def _clock(context: Context) -> str:
     """provd's own clock can be behind: a Raspberry Pi without the internet resumes where it has stopped."""
     services = context.services
     try:
-        if services.access.joins(context.host) and not context.is_first_node and services.admin.key:
+        if services.access.joins(context.host) and not is_first_node(context) and services.admin.key:
             with suppress(ClusterFailed, SshFailed, trio.TooSlowError):
                 return await system.set_clock(context.run, partial(_cluster_time, context), may_go_back=True)
         return await system.set_clock(context.run, _own_time, may_go_back=False)

@@ -7,9 +7,9 @@ import trio
 from attrs import evolve
 
 from provd.domain.errors import Conflict, ProvdError, SshFailed
-from provd.domain.operations import OperationOptions
 from provd.domain.provisioning.manual_install import ManualInstall
 from provd.provisioning.manual_install.target import ManualInstallReader, ManualLogin
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.proxmox.ssh.key_removal import remove_key_command
 from provd.proxmox.ssh.temporary_key import add_key_command
 from provd.store.database import now
@@ -21,18 +21,20 @@ SECONDS = 30.0
 
 @asynccontextmanager
 async def with_key(
-    reader: ManualInstallReader, onto: ManualLogin | None, options: OperationOptions
-) -> AsyncIterator[OperationOptions]:
+    reader: ManualInstallReader, onto: ManualLogin | None, options: RebuildOptions
+) -> AsyncIterator[RebuildOptions]:
     """Start the operation inside. If it is refused, the key is removed again. Raises `Conflict`."""
-    if onto is None or options.onto is None:
+    if onto is None or options.manual_install is None:
         yield options
         return
     key = KeyPair.generate("provd-operation")
-    async with reader.open_shell(onto, options.onto.address) as run:
+    async with reader.open_shell(onto, options.manual_install.address) as run:
         try:
             if (done := await run(add_key_command(key, now()))).exit_status != 0:
-                raise Conflict(f"{options.onto.address} did not take provd's SSH key: {done.last_lines}")
-            await _require_login(options.onto, key)
+                raise Conflict(
+                    f"{options.manual_install.address} did not take provd's SSH key: {done.last_lines}"
+                )
+            await _require_login(options.manual_install, key)
             yield evolve(options, temporary_key=key.seed)
         except (ProvdError, trio.Cancelled):
             # A key that stays is harmless, because nobody has its private part any more.

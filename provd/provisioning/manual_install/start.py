@@ -10,7 +10,7 @@ from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
-from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
 from provd.provisioning.hosts.allocator import Allocator
@@ -22,6 +22,7 @@ from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, has_joined
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.credentials.passwords import ClusterPasswords
@@ -131,9 +132,11 @@ class SystemAdder:
         return hosts.get(db, host_id)
 
 
-def options_of(report: PreflightReport, facts: Facts) -> OperationOptions:
+def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
     assert facts.onto is not None
-    return OperationOptions(onto=facts.onto.system, overridden=report.blockers, qdevice=has_qdevice(facts))
+    return RebuildOptions(
+        manual_install=facts.onto.system, overridden=report.blockers, qdevice=has_qdevice(facts)
+    )
 
 
 def _unused_host(db: Db, target: Target) -> Host | None:

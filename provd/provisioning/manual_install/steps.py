@@ -8,6 +8,8 @@ from functools import partial
 import trio
 
 from provd.baremetal import boot_steps
+from provd.baremetal.boot_steps import manual_install_of
+from provd.cluster.last_node.revival import revival_of
 from provd.domain.baremetal.identity import HostIdentity
 from provd.domain.errors import CannotInstall, OutsideFailed
 from provd.domain.lifecycle import SETTLED, Fact, State
@@ -16,6 +18,7 @@ from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.provisioning.manual_install.system import read_system
+from provd.provisioning.rebuild.options import is_manual_install
 from provd.store import hosts, steps
 from provd.store.baremetal import identities
 from provd.store.host_changes import Change
@@ -24,7 +27,7 @@ LOOK_SECONDS = 120.0
 
 
 async def _take_over(context: Context) -> str:
-    system = context.onto
+    system = manual_install_of(context)
     assert system is not None
     if context.host.state in SETTLED:
         if problem := await _look_again(context, system):
@@ -44,7 +47,7 @@ async def _look_again(context: Context, system: ManualInstall) -> str:
             found = await read_system(run)
     except (OutsideFailed, trio.TooSlowError) as exc:
         return str(exc) or "it does not answer over SSH"
-    return found.why_used(continues_revival=system.is_resumed and context.revival is not None)
+    return found.why_used(continues_revival=system.is_resumed and revival_of(context) is not None)
 
 
 def _record(context: Context, system: ManualInstall, change: Change) -> None:
@@ -68,5 +71,5 @@ TAKE_OVER = Step(
     name=boot_steps.TAKE_OVER,
     title="Take over the installed system",
     do=_take_over,
-    when=lambda it: it.options.onto is not None,
+    when=is_manual_install,
 )

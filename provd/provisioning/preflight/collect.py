@@ -9,7 +9,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.installer.plan import plan_or_reason
-from provd.baremetal.power.control import PowerControl
+from provd.baremetal.power.control import POWER_SECONDS, PowerControl
 from provd.baremetal.protection import Protection
 from provd.cluster.ok_to_stop.facts import Credentials
 from provd.cluster.ok_to_stop.reader import StopFactsReader
@@ -46,9 +46,6 @@ from provd.store.images import Image
 
 ASK_SECONDS = 19.0
 """Time limit for questions to the cluster. What it does not answer is unknown."""
-
-POWER_SECONDS = 8.0
-"""Time limit for the power driver of the host."""
 
 
 class Ask(Protocol):

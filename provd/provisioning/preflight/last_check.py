@@ -23,7 +23,7 @@ class LastCheck:
         facts = await self.preflight.collect_install_facts(context.host, context.password, _image(context))
         if isinstance(facts.survey, str):
             raise ClusterFailed(facts.survey)
-        overridden = context.fleet.store.read(lambda db: safeguards.of(db, context.operation.id)).overridden
+        overridden = context.store.read(lambda db: safeguards.of(db, context.operation.id)).overridden
         results = filter(None, (check(facts) for check in CHECKS))
         if blockers := [one for one in results if one.blocks and (one.final or one.name not in overridden)]:
             raise CannotInstall(
@@ -40,6 +40,6 @@ class LastCheck:
 
 
 def _image(context: OperationContext) -> Image | None:
-    read = context.fleet.store.read
+    read = context.store.read
     image_id = read(lambda db: operations.image_of(db, context.operation.id))
     return read(lambda db: images.get(db, image_id)) if image_id is not None else None

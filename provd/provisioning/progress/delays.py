@@ -9,11 +9,11 @@ from itertools import islice
 
 from attrs import frozen
 
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.pxe.boot_progress import BEGINNINGS, Heard, PresentBoot
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.lifecycle import State
-from provd.operations.progress.timeline import MILESTONES
-from provd.operations.progress.usual_times import Usual
+from provd.provisioning.progress.usual_times import Usual
 from provd.store.cluster.departures import LockHolder
 
 MANY_TIMES_USUAL = 2.0

@@ -11,6 +11,7 @@ from provd.domain.errors import Reason
 from provd.operations.context import Context
 from provd.operations.definition import Definition
 from provd.operations.step import Step
+from provd.provisioning.rebuild.options import is_only_node
 from provd.provisioning.rebuild.steps import only_node
 
 _INSTEAD = {leave.RELEASE.name: only_node.RELEASE, leave.LEAVE.name: only_node.RESTART}
@@ -18,7 +19,7 @@ _INSTEAD = {leave.RELEASE.name: only_node.RELEASE, leave.LEAVE.name: only_node.R
 
 def _steps(step: Step) -> Iterator[Step]:
     if step.name in _INSTEAD:
-        yield evolve(step, when=lambda it: step.when(it) and not it.options.is_only_node)
+        yield evolve(step, when=lambda it: step.when(it) and not is_only_node(it))
         yield _INSTEAD[step.name]
     elif step.name in (boot_steps.BOOT.name, boot_steps.START_INSTALLER.name):
         yield steps.while_old_system_is_off(step)

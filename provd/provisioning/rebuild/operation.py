@@ -7,11 +7,15 @@ from attrs import evolve
 from provd.baremetal import boot_steps
 from provd.baremetal.images.installer_mode import installer_of
 from provd.baremetal.installer import memory
+from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.timeline import MILESTONES
+from provd.cluster.ceph import steps
 from provd.cluster.drain import steps as guests
 from provd.cluster.final_backup import back_up
 from provd.cluster.final_backup import restore as bring_back
 from provd.cluster.guests import autostart, restore_steps
-from provd.cluster.join import weighted_votes
+from provd.cluster.join import match_versions, weighted_votes
+from provd.cluster.leave import archive_files, save_config
 from provd.cluster.leave import steps as leave
 from provd.cluster.qdevice import steps as qdevice
 from provd.cluster.replication import steps as replication
@@ -24,33 +28,32 @@ from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
 from provd.domain.operations import (
     Departure,
     Operation,
-    OperationOptions,
 )
 from provd.domain.provisioning.products import Product
-from provd.host_os.apt import match_versions
-from provd.host_os.ceph import steps
-from provd.host_os.config_backup import archive_step, save_step
+from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
-from provd.operations.progress.timeline import MILESTONES
 from provd.operations.step import Step
 from provd.provisioning.hosts import inventory_outbox
+from provd.provisioning.preflight.last_check import LastCheck
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps import join, restore, set_up, start_servers, temporary_key
+from provd.provisioning.rebuild.steps.release import RELEASE_FOR_REBUILD
 from provd.store import hosts, images, operations
 from provd.store.baremetal import boot_consents, disk_selections, first_networks, identities, manual_installs
 from provd.store.cluster import created_cluster, departures, node_machines, rejoins, safeguards
 from provd.store.host_changes import Change
 
 SAVE_AND_EMPTY = (
-    save_step.SNAPSHOT,
-    archive_step.ARCHIVE,
+    save_config.SNAPSHOT,
+    archive_files.ARCHIVE,
     back_up.SET_ASIDE,
     guests.START_MAINTENANCE,
     guests.MOVE_GUESTS,
     back_up.BACK_UP_GUESTS,
     replication.SUSPEND_REPLICATION,
 )
-PREPARE = (*SAVE_AND_EMPTY, steps.STOP_CEPH, leave.RELEASE_FOR_REBUILD)
+PREPARE = (*SAVE_AND_EMPTY, steps.STOP_CEPH, RELEASE_FOR_REBUILD)
 """A member works as before until the last of these has ended."""
 
 BEFORE_JOIN = (
@@ -86,21 +89,21 @@ AFTER_JOIN = (
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
     prepare_installation(services, change, host, operation, options)
     boot_consents.put(change.db, host, operation.id, options.accepted_boot_doubts)
     if options.member is not None:
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)
-        save_step.begin_config_backup(change, host, operation, options)
-    elif options.onto is None:
+        save_config.begin_config_backup(change, host, operation, options)
+    elif options.manual_install is None:
         boot_steps.offer_installer(services, change, host, operation)
-    save_step.choose_restore(change, host, options.restore)
+    save_config.choose_restore(change, host, options.restore)
 
 
 def prepare_installation(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
     """Save what the new system needs, without offering the installer. Raises `Conflict`."""
     if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
@@ -109,10 +112,10 @@ def prepare_installation(
         raise Conflict(f"{host.hostname} is protected: {host.protected}")
     rejoins.forget(change.db, host.id)
     services.keys.create(change, operation, options.temporary_key)
-    if options.onto is None:
+    if options.manual_install is None:
         _prepare_installer(services, change, host, operation, options)
     else:
-        manual_installs.put(change.db, operation.id, options.onto)
+        manual_installs.put(change.db, operation.id, options.manual_install)
     if options.kept_address is not None and options.kept_address != host.options.address:
         _keep_address(change, host, operation, options.kept_address)
     if options.overridden:
@@ -120,7 +123,7 @@ def prepare_installation(
 
 
 def _prepare_installer(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
     _expect_machine(change, host, operation, options)
     if options.layout is not None:
@@ -130,11 +133,11 @@ def _prepare_installer(
     if options.first_network is not None:
         first_networks.put(change.db, operation.id, options.first_network)
     if not services.config.proxmox.installer_url:
-        _choose_image(change, host, operation, services.profiles.server_types.product_of(host))
+        _choose_image(change, host, operation, services[HostProfiles].server_types.product_of(host))
 
 
 def _start_rejoin(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
     if rejoins.of(change.db, host.id, change.at) is None:
         is_member = host.state is State.FAILED and join.has_joined(change.db, host.id)
@@ -154,12 +157,12 @@ def _check(context: Context) -> None:
     if context.ending is None:
         context.services.keys.check(context)
     if context.must_leave:
-        context.services.last_check.require_image(context)
+        context.services[LastCheck].require_image(context)
 
 
 def _resume(services: Services, change: Change, host: Host, operation: Operation) -> None:
     if BOOTS[host.state] is Boots.INSTALLER:
-        hosts.arm(change.db, host.id, services.deadlines.installer_end(host, operation, change.at))
+        hosts.arm(change.db, host.id, services[HostDeadlines].installer_end(host, operation, change.at))
 
 
 def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
@@ -173,7 +176,7 @@ def _complete(services: Services, change: Change, host: Host, operation: Operati
     inventory_outbox.put(change, services.config.infrastructure, host, operation)
 
 
-def _expect_machine(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+def _expect_machine(change: Change, host: Host, operation: Operation, options: RebuildOptions) -> None:
     trust = options.trust_first_machine
     identities.update(
         change.db, host.id, lambda known: known.before_rebuild(options.machine, trust_first=trust)
@@ -282,6 +285,7 @@ REBUILD = Definition(
         evolve(_JOIN, steps=[*_JOIN.steps, _LOST_GUESTS, start_servers.CHECK_RESTART]),
         READY,
     ],
+    options=RebuildOptions,
     on_start=_start,
     on_run=_check,
     on_resume=_resume,

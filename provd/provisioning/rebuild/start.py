@@ -19,7 +19,6 @@ from provd.domain.operations import (
     Guests,
     Kind,
     Operation,
-    OperationOptions,
     Safeguards,
 )
 from provd.domain.provisioning.restore import Restore
@@ -35,6 +34,7 @@ from provd.provisioning.preflight.checks.qdevice import has_qdevice
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.facts import Facts
 from provd.provisioning.preflight.run import PreflightReport, run_checks
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.credentials.passwords import ClusterPasswords
@@ -196,9 +196,9 @@ def _node_request(options: NodeOptions) -> RebuildRequest:
     )
 
 
-def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> OperationOptions:
+def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> RebuildOptions:
     machine = facts.machine
-    return OperationOptions(
+    return RebuildOptions(
         member=facts.member,
         is_only_node=facts.is_only_node,
         machine=machine if machine is not None and machine.has(facts.host.mac) else None,

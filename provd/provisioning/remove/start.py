@@ -22,6 +22,7 @@ from provd.operations.runner import Operations
 from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.wipe.disks import known_disks
+from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.survey import read_cluster
@@ -76,8 +77,10 @@ class DecommissionStarter:
         if isinstance(survey, str):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
-        disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
-        options = OperationOptions(member=member, drain=self._drain, disks=disks)
+        options = OperationOptions(member=member, drain=self._drain)
+        if wipe:
+            disks = self._fleet.store.read(lambda db: known_disks(db, host.id))
+            options = WipeOptions(member=member, drain=self._drain, disks=disks)
         if survey is None or member is None:
             if wipe and (
                 kept := protected_volumes.erased(

@@ -5,13 +5,14 @@ from collections.abc import Mapping
 from attrs import evolve
 
 from provd.baremetal import boot_steps
+from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.activity import Event, NewActivity
 from provd.domain.baremetal.identity import HostIdentity, Identity
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Conflict, Reason
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation, OperationOptions, Outcome
+from provd.domain.operations import Operation, Outcome
 from provd.domain.provisioning.boot_mode import BootMode
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
@@ -19,6 +20,8 @@ from provd.provisioning.rebuild.operation import REBUILD, in_state
 from provd.provisioning.rebuild.steps import set_up
 from provd.provisioning.selftest import steps as selftest
 from provd.provisioning.selftest.machines import describe_machine
+from provd.provisioning.selftest.options import SelftestOptions
+from provd.provisioning.wipe.disks import DiskWipe
 from provd.store import hosts, images, operations, steps
 from provd.store.baremetal import disk_selections, identities, selftests
 from provd.store.host_changes import Change
@@ -41,20 +44,19 @@ CAUSES: Mapping[str, str] = {
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: SelftestOptions
 ) -> None:
-    assert options.selftest is not None
-    db, test = change.db, options.selftest.test
+    db, test = change.db, options.order.test
     if any(one.kind is operation.kind and one != operation for one in operations.active(db)):
         raise Conflict("another test installation has just started")
     image = images.get(db, test.image_id) if test.image_id is not None else None
     if image is not None:
         operations.set_image(db, operation.id, image.id)
     selftests.put(db, operation.id, test)
-    hosts.set_layout(db, host.id, options.selftest.layout)
+    hosts.set_layout(db, host.id, options.order.layout)
     machine = Identity(uuid=test.vm.uuid, serials=(test.vm.serial,))
     identities.put(db, host.id, HostIdentity(known=machine, confirmed=True))
-    expects_list = services.disk_wipe.installer_access.boot_mode(image) is not BootMode.PLAIN
+    expects_list = services[DiskWipe].installer_access.boot_mode(image) is not BootMode.PLAIN
     names = test.vm.system_disks(test.model.disks)
     disk_selections.put(db, operation.id, DiskSelection(names=names, expects_list=expects_list))
     services.keys.create(change, operation)
@@ -65,13 +67,13 @@ def _start(
 def _explain(context: Context, reason: Reason) -> Reason:
     """The advice of the shared steps is about real hosts, so it is replaced."""
     record, operation = selftest.record_of(context), context.operation
-    rows = context.fleet.store.read(lambda db: steps.of(db, operation.id))
+    rows = context.store.read(lambda db: steps.of(db, operation.id))
     failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
     if failed is None or context.ending is not Outcome.FAILED:
         return evolve(reason, evidence=[*reason.evidence, describe_machine(record)])
     advice = list(reason.advice)
     if failed.name in CAUSES and not record.has_ended:
-        heard = context.services.network_start.trail.boot_of(record.test.vm.mac)
+        heard = context.services[NetworkStart].trail.boot_of(record.test.vm.mac)
         stuck = heard.missing if heard is not None else None
         advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
     return Reason(
@@ -95,6 +97,7 @@ SELFTEST = Definition(
         in_state(State.FIRST_BOOT, selftest.watched(set_up.LOG_IN), selftest.VERIFY),
         Phase("destroy", "Destroy the virtual machine", [selftest.DESTROY_MACHINE]),
     ],
+    options=SelftestOptions,
     on_start=_start,
     on_run=REBUILD.on_run,
     on_resume=REBUILD.on_resume,

@@ -3,10 +3,11 @@
 from attrs import frozen
 
 from provd.domain.hosts import TEST_MACHINE, Host
-from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.operations import Kind, Operation
 from provd.operations.runner import Operations
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.selftest.checks import SelftestChecks, SelftestRequest
+from provd.provisioning.selftest.options import SelftestOptions
 from provd.store import hosts
 from provd.store.host_changes import Change
 
@@ -28,4 +29,4 @@ class SelftestStarter:
             vm = order.test.vm
             return hosts.register(change.db, vm.name, vm.mac, TEST_MACHINE, order.options, change.at)
 
-        return await self.operations.start_on(register, Kind.SELFTEST, by, OperationOptions(selftest=order))
+        return await self.operations.start_on(register, Kind.SELFTEST, by, SelftestOptions(order=order))

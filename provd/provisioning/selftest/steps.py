@@ -8,6 +8,7 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.boot_steps import BOOT, START_INSTALLER, offer_installer
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event
 from provd.domain.errors import CannotInstall, DeadlinePassed, Incomplete
 from provd.domain.lifecycle import State, has_reached
@@ -17,7 +18,12 @@ from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.provisioning.selftest import machine, verify
-from provd.provisioning.selftest.machines import DESTROY_SECONDS, DESTROYED, describe_machine
+from provd.provisioning.selftest.machines import (
+    DESTROY_SECONDS,
+    DESTROYED,
+    SelftestMachines,
+    describe_machine,
+)
 from provd.proxmox.read.machine import describe_command, parse_machine
 from provd.store import activity, hosts, images
 from provd.store.baremetal import disk_selections, selftests
@@ -30,18 +36,18 @@ REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 
 
 def record_of(context: Context) -> SelftestRecord:
-    return context.fleet.store.read(lambda db: selftests.get(db, context.operation.id))
+    return context.store.read(lambda db: selftests.get(db, context.operation.id))
 
 
 async def _create(context: Context) -> str:
     record = record_of(context)
-    await context.services.selftest_machines.run(record.test.place.node, machine.create_command(record.test))
+    await context.services[SelftestMachines].run(record.test.place.node, machine.create_command(record.test))
     return record.machine
 
 
 async def _keep_or_destroy(context: Context) -> None:
     """A cancelled test keeps nothing, and neither does one whose machine has nothing to show."""
-    record, machines = record_of(context), context.services.selftest_machines
+    record, machines = record_of(context), context.services[SelftestMachines]
     has_screen = context.has_done(START_MACHINE.name) and record.proof is None
     keeps = record.test.keep_minutes and has_screen and context.ending is Outcome.FAILED
     if not keeps or await machines.state(record) == DESTROYED:
@@ -67,12 +73,12 @@ async def _start(context: Context) -> None:
 
     test = record_of(context).test
     await context.fleet.change(offer)
-    await context.services.selftest_machines.run(test.place.node, machine.start_command(test))
+    await context.services[SelftestMachines].run(test.place.node, machine.start_command(test))
 
 
 async def _boot(context: Context) -> None:
     with trio.move_on_after(BOOT_SECONDS):
-        return await context.services.deadlines.wait_while(context.host_id, State.PXE_READY)
+        return await context.services[HostDeadlines].wait_while(context.host_id, State.PXE_READY)
     raise DeadlinePassed(f"The machine did not fetch its boot script within {duration(BOOT_SECONDS)}.")
 
 
@@ -88,7 +94,7 @@ async def _start_installer(context: Context) -> None:
         refusals = activity.milestones(db, context.operation.id, REFUSALS)
         return next((f"provd sent no answer file: {one.message}." for one in refusals), None)
 
-    with context.services.deadlines.deadline(context.host_id, State.PXE_BOOTED):
+    with context.services[HostDeadlines].deadline(context.host_id, State.PXE_BOOTED):
         problem = await context.fleet.found(context.host_id, obstacle)
     if problem:
         raise CannotInstall(problem)
@@ -96,7 +102,7 @@ async def _start_installer(context: Context) -> None:
 
 async def _verify(context: Context) -> str:
     test = record_of(context).test
-    with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+    with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
         layout = parse_machine(await context.run(describe_command())).layout
         found = verify.parse_installed(await context.run(verify.installed_command(test)), layout)
     digest = await trio.to_thread.run_sync(machine.data_digest, test.vm)
@@ -124,7 +130,7 @@ async def _verify(context: Context) -> str:
 
 async def _destroy(context: Context) -> None:
     """The test has passed, also if its machine has to wait, for example for the end of a backup."""
-    if (record := await context.services.selftest_machines.destroy(context.operation.id)).note:
+    if (record := await context.services[SelftestMachines].destroy(context.operation.id)).note:
         raise Incomplete(describe_machine(record))
 
 
@@ -133,7 +139,7 @@ def watched(step: Step) -> Step:
 
     async def do(context: Context) -> str | None:
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(context.services.selftest_machines.watch, record_of(context))
+            nursery.start_soon(context.services[SelftestMachines].watch, record_of(context))
             detail = await step.do(context)
             nursery.cancel_scope.cancel()
         return detail

@@ -12,16 +12,17 @@ from attrs import evolve, frozen
 
 from provd.baremetal.images.installer_access import InstallerAccess
 from provd.baremetal.power.control import BY_HAND
+from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.protection import Protection
 from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, without_shared_names
 from provd.domain.errors import Conflict, DeadlinePassed, WipeFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED, State
-from provd.domain.operations import Operation, OperationOptions
+from provd.domain.operations import Operation
 from provd.domain.text.wording import duration
-from provd.operations.progress.deadlines import HostDeadlines
-from provd.operations.progress.timeline import MILESTONES
+from provd.provisioning.wipe.options import WipeOptions
 from provd.proxmox.context import OperationContext
 from provd.store import operations
 from provd.store.baremetal import hardware, wipes
@@ -45,8 +46,7 @@ class DiskWipe:
     deadlines: HostDeadlines
     installer_access: InstallerAccess
 
-    def prepare(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-        assert options.disks is not None
+    def prepare(self, change: Change, host: Host, operation: Operation, options: WipeOptions) -> None:
         image = self.installer_access.find_live_image(change.db)
         if image is None:
             raise Conflict(f"no machine can boot the live system: {self.installer_access.live_problem}")

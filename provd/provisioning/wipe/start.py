@@ -15,7 +15,7 @@ from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, OperationId
-from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.operations import Kind, Operation
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import capitalized
 from provd.operations.runner import Operations
@@ -23,6 +23,7 @@ from provd.provisioning.preflight.checks.membership import other_node
 from provd.provisioning.preflight.collect import Preflight
 from provd.provisioning.preflight.run import PreflightReport
 from provd.provisioning.wipe.disks import known_disks
+from provd.provisioning.wipe.options import WipeOptions
 from provd.store import operations
 from provd.store.baremetal import wipes
 from provd.store.database import now
@@ -72,7 +73,7 @@ class WipeStarter:
         report, disks = await self.check(host_id, request.cluster_password)
         report.raise_if_blocked(forced=request.force, override="To erase it anyway, set force to true.")
         chosen = choose(disks, {disk.key for disk in disks} if request.disks is None else request.disks)
-        return await self.operations.start(host_id, Kind.WIPE, by, OperationOptions(disks=chosen))
+        return await self.operations.start(host_id, Kind.WIPE, by, WipeOptions(disks=chosen))
 
     async def select_disks(
         self, operation_id: OperationId, hostname: str, disks: Collection[str], by: str

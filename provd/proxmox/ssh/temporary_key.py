@@ -59,7 +59,7 @@ class TemporaryKeys:
 
     def check(self, context: OperationContext) -> None:
         """Raises `StoreError` if the sealing key was lost, because the host is inaccessible then."""
-        sealed = context.fleet.store.read(lambda db: operations.key(db, context.operation.id))
+        sealed = context.store.read(lambda db: operations.key(db, context.operation.id))
         if sealed is not None:
             self._seal.open(sealed.sealed, _seal_context(context.operation.id))
 
@@ -68,7 +68,7 @@ class TemporaryKeys:
 
         Raises `SshFailed` if the host has not called home yet.
         """
-        host_keys = context.fleet.store.read(lambda db: hosts.host_keys(db, context.host_id))
+        host_keys = context.store.read(lambda db: hosts.host_keys(db, context.host_id))
         return self._ssh(context, context.host.ip, self._section.port, host_keys)
 
     def ssh_to(self, context: OperationContext, system: ManualInstall) -> HostSsh:
@@ -78,7 +78,7 @@ class TemporaryKeys:
     def _ssh(
         self, context: OperationContext, address: IPAddress | None, port: int, host_keys: tuple[str, ...]
     ) -> HostSsh:
-        host, read = context.host, context.fleet.store.read
+        host, read = context.host, context.store.read
         owner, sealed = context.operation.id, read(lambda db: operations.key(db, context.operation.id))
         if sealed is None and (retry := read(lambda db: rejoins.of(db, host.id, now()))) is not None:
             owner, sealed = retry.operation_id, retry.key
@@ -106,7 +106,7 @@ class TemporaryKeys:
             retry = rejoins.of(db, context.host.id, operation.started_at)
             return retry.expires_at if retry is not None else key_expiry(db, operation)
 
-        return context.fleet.store.read(read)
+        return context.store.read(read)
 
 
 def add_key_command(key: KeyPair, at: datetime) -> str:

@@ -6,9 +6,13 @@ from functools import partial
 
 from attrs import evolve, frozen
 
+from provd.baremetal.protection import Protection
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS, STOP_IT, GuestMigration, errors_in
 from provd.cluster.drain.version_lag import too_old_for
 from provd.cluster.guests import temporary_options, unfinished
+from provd.cluster.rescued_guests import commands
+from provd.cluster.rescued_guests.devices import ReturnedDevices, swapped
+from provd.cluster.rescued_guests.rename_volumes import make_way, observe_and_save
 from provd.domain.activity import Event
 from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
@@ -17,11 +21,8 @@ from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.commands.leave import STILL_RUNS
 from provd.proxmox.read import guests
-from provd.recovery.failback import commands
-from provd.recovery.failback.devices import ReturnedDevices, swapped
+from provd.recovery.failback.choices import planner_for
 from provd.recovery.failback.plan import PlannedFailback, Planner
-from provd.recovery.failback.record import planner_for
-from provd.recovery.failback.rename_volumes import make_way, observe_and_save
 from provd.recovery.failback.suspend import Surroundings
 from provd.store import unfinished_steps
 from provd.store.host_changes import Change
@@ -44,9 +45,7 @@ class GuestFailback:
         planner, planned_failback = await self._plan()
         if planned_failback.is_unrestored:
             await self._settle()
-            if self.vmid not in self.context.fleet.store.read(
-                lambda db: failback.of(db, self.context.host_id)
-            ):
+            if self.vmid not in self.context.store.read(lambda db: failback.of(db, self.context.host_id)):
                 return ()
             planner, planned_failback = await self._plan()
             if planned_failback.is_unrestored:
@@ -68,7 +67,7 @@ class GuestFailback:
 
     async def use_old(self, spares: Collection[Spare]) -> None:
         context, guest = self.context, next(iter(spares)).guest
-        is_recorded = self.vmid in context.fleet.store.read(lambda db: failback.of(db, context.host_id))
+        is_recorded = self.vmid in context.store.read(lambda db: failback.of(db, context.host_id))
         planner = await self._look(guest)
         home, stored = planner.look.home, planner.look.stored(guest)
         if stored is None or stored.node != home.node:
@@ -105,8 +104,8 @@ class GuestFailback:
         if (stored := look.stored(guest)) and stored.node in look.view.online:
             runs = await guests.is_running(partial(self._around.run, stored.node), stored.kind, self.vmid)
             look = look.with_status(self.vmid, runs=runs)
-        return context.fleet.store.read(
-            lambda db: planner_for(db, context.host_id, look, services.admin, services.protection)
+        return context.store.read(
+            lambda db: planner_for(db, context.host_id, look, services.admin, services[Protection])
         )
 
     async def _plan(self) -> tuple[Planner, PlannedFailback]:

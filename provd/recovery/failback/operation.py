@@ -5,19 +5,22 @@ from contextlib import suppress
 
 from attrs import evolve
 
+from provd.baremetal.protection import Protection
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, DeadlinePassed, Invalid, Reason, SshFailed
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation, OperationOptions
+from provd.domain.operations import Operation
 from provd.domain.recovery.failback import PendingUndo, RescuedGuest, ReturnOrders, Spare
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step, Undo
 from provd.proxmox.read.probe import ClusterView
+from provd.recovery.failback.choices import chosen
 from provd.recovery.failback.execute import GuestFailback
-from provd.recovery.failback.record import chosen
+from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.suspend import Surroundings
 from provd.store.database import Db
 from provd.store.guests import guest_progress, infrastructure_guests
@@ -40,9 +43,9 @@ def resolved(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: FailbackOptions
 ) -> None:
-    orders = resolved(change.db, host, options.return_orders or ReturnOrders())
+    orders = resolved(change.db, host, options.orders)
     if orders == ReturnOrders():
         raise Conflict(f"no rescued guest has to return to {host.hostname}")
     failback.put_orders(change.db, operation.id, orders)
@@ -54,13 +57,13 @@ def _start(
 
 
 def _records(context: Context) -> dict[int, RescuedGuest]:
-    return context.fleet.store.read(lambda db: failback.of(db, context.host_id))
+    return context.store.read(lambda db: failback.of(db, context.host_id))
 
 
 async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[str]:
     def spares() -> list[Spare]:
         """The return can change their names, and add others."""
-        found = context.fleet.store.read(lambda db: failback.spares(db, context.host_id))
+        found = context.store.read(lambda db: failback.spares(db, context.host_id))
         return [spare for spare in found if spare.guest.vmid == vmid]
 
     wanted = {
@@ -75,14 +78,14 @@ async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[
     if old := [spare for spare in spares() if (spare.guest.at, spare.volume.key) in wanted]:
         await GuestFailback(context, vmid).use_old(old)
     with suppress(ClusterFailed, SshFailed):  # The jobs stay listed, and the background job tries again.
-        await context.services.replication.resume(vmid)
+        await context.services[ReplicationGuard].resume(vmid)
     return lacks
 
 
 async def _protect_old_volumes(context: Context, vmid: int) -> None:
     """Once the guest is home, each of its jobs can turn towards them. Without a job, `make_way` is enough."""
     services = context.services
-    for node, error in (await services.replication.resume(vmid)).items():
+    for node, error in (await services[ReplicationGuard].resume(vmid)).items():
         if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
             raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
 
@@ -90,8 +93,8 @@ async def _protect_old_volumes(context: Context, vmid: int) -> None:
 async def _return(context: Context) -> str:
     """Servers and provd's own guest come last, because their restart can interrupt the work."""
     read, own, name = (
-        context.fleet.store.read,
-        context.services.protection.own_guest.last,
+        context.store.read,
+        context.services[Protection].own_guest.last,
         context.host.hostname,
     )
     orders, known = (
@@ -159,6 +162,7 @@ RETURN_RESCUED = Step(
 
 FAILBACK = Definition(
     phases=[Phase(State.READY, RETURN_RESCUED.title, [RETURN_RESCUED])],
+    options=FailbackOptions,
     on_start=_start,
     explain=_explain,
     names_unfinished_steps=False,

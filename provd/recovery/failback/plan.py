@@ -9,6 +9,9 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.drain.migrate import SETTLE_SECONDS
 from provd.cluster.drain.placement import Placement, Way, plan_return
+from provd.cluster.rescued_guests import storage_route
+from provd.cluster.rescued_guests.devices import ReturnedDevices, returned_devices
+from provd.cluster.rescued_guests.observe import HomeObservation
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.infrastructure_guests import Servers
@@ -21,9 +24,6 @@ from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import run_on
 from provd.proxmox.read.resources import read_room
-from provd.recovery.failback import storage_route
-from provd.recovery.failback.collect import HomeObservation
-from provd.recovery.failback.devices import ReturnedDevices, returned_devices
 
 
 @frozen(kw_only=True)

@@ -2,26 +2,25 @@
 
 from functools import partial
 
-import trio
 from attrs import evolve, frozen
 
-from provd.cluster.drain.migrate import MIGRATION_SECONDS, SHUTDOWN_SECONDS
+from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
 from provd.cluster.guests import temporary_options
 from provd.cluster.infrastructure_guests.wait import wait_until_answers
+from provd.cluster.old_volumes.guard import ReplicationGuard
 from provd.cluster.replication import commands as replication
+from provd.cluster.rescued_guests import commands
+from provd.cluster.rescued_guests.observe import HomeObservation
+from provd.cluster.rescued_guests.rename_volumes import run_slow
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.recovery.failback import PendingUndo, RemovedJob, RescuedGuest
 from provd.domain.recovery.paused_replication import PausedJob
-from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.proxmox.commands.leave import ignore_command
 from provd.proxmox.read import guests
 from provd.proxmox.read.guests import StoredGuest
-from provd.proxmox.read.probe import run_on
 from provd.proxmox.ssh.shell import shell
-from provd.recovery.failback import commands
-from provd.recovery.failback.collect import HomeObservation
 from provd.recovery.failback.plan import PlannedFailback
 from provd.store import unfinished_steps
 from provd.store.guests import infrastructure_guests
@@ -40,7 +39,7 @@ class Surroundings:
 
     @property
     def record(self) -> RescuedGuest:
-        return self.context.fleet.store.read(lambda db: failback.of(db, self.context.host_id))[self.vmid]
+        return self.context.store.read(lambda db: failback.of(db, self.context.host_id))[self.vmid]
 
     async def clear(self, look: HomeObservation, planned_failback: PlannedFailback) -> None:
         """HA would stop a guest hard, and drops the storages of a migration."""
@@ -99,7 +98,7 @@ class Surroundings:
         """Returns why a storage that this guest serves does not answer on `node`."""
         roles = [
             it
-            for it in self.context.fleet.store.read(infrastructure_guests.get).of_guest(vmid)
+            for it in self.context.store.read(infrastructure_guests.get).of_guest(vmid)
             if it.storage or it.path
         ]
         if roles and not ((guest := await self.stored(vmid)) and await self._runs(guest)):
@@ -131,8 +130,8 @@ class Surroundings:
         context, services = self.context, self.context.services
         for job in (job for job in look.view.jobs_of(self.vmid) if job.target == look.home.node):
             if job.disabled:
-                await services.replication.pause(context.host, look.configs[self.vmid], [job.id])
-                await services.replication.remove_jobs(self.vmid)
+                await services[ReplicationGuard].pause(context.host, look.configs[self.vmid], [job.id])
+                await services[ReplicationGuard].remove_jobs(self.vmid)
             else:
                 await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
                 await replication.synchronize(services.admin, job)
@@ -149,15 +148,13 @@ class Surroundings:
                 is_removed=True,
                 options=job.options,
             )
-            await context.services.replication.take_over(context.host, guest, paused, former_node)
+            await context.services[ReplicationGuard].take_over(context.host, guest, paused, former_node)
 
     async def stored(self, vmid: int) -> StoredGuest | None:
         return next(iter(await guests.read_guests(self.context.services.admin.run, "", [vmid])), None)
 
     async def run(self, node: str, command: str) -> Completed:
-        with trio.move_on_after(MIGRATION_SECONDS):
-            return await run_on(self.context.services.admin, node, command)
-        raise ClusterFailed(f"{node} did not answer within {duration(MIGRATION_SECONDS)}")
+        return await run_slow(self.context, node, command)
 
     async def output(self, node: str, command: str) -> str:
         return await guests.output_of(partial(self.run, node), command)

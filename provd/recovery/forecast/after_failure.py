@@ -8,6 +8,7 @@ from typing import Self
 
 from attrs import evolve, fields, frozen
 
+from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.cluster.dead_node.guests import Located, RecoveryReader
 from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import Location, backups_in
@@ -21,7 +22,6 @@ from provd.proxmox.read.guests import StorageDefinition, StoredGuest, read_repli
 from provd.proxmox.read.probe import ClusterView, NoAnswer
 from provd.recovery.forecast.assume_dead import AssumedOutage, Death
 from provd.recovery.forecast.devices import volumes_at
-from provd.recovery.rescue.sources import boot_disk
 
 CEPH_NODES = 3
 """With fewer, Ceph stops when one fails."""

@@ -12,6 +12,7 @@ from provd.cluster.dead_node.backup_search import BACKUPS_READ, UNFIT_READ
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.lost_storages import known_servers
 from provd.cluster.dead_node.power_check import votes_to_lower
+from provd.cluster.dead_node.saved_config import dead_node
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, NotFound, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
@@ -28,7 +29,7 @@ from provd.recovery.forecast.guests import Ways, after_ha
 from provd.recovery.forecast.side_effects.effects import what_else_stops
 from provd.recovery.forecast.side_effects.own_facts import OwnFacts, read_own_facts
 from provd.recovery.forecast.timeouts import StorageTimeouts
-from provd.recovery.replace.collect import ReplacementReader, dead_node
+from provd.recovery.replace.collect import ReplacementReader
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import RescueFacts

@@ -10,6 +10,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
+from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.recovery_options import (
     Backup,
     GuestCondition,
@@ -38,9 +39,9 @@ from provd.recovery.forecast.after_failure import Aftermath, Left
 from provd.recovery.forecast.assume_dead import Death
 from provd.recovery.forecast.not_backed_up import has_no_data, left_out, unsaved, unused
 from provd.recovery.forecast.uncompressed import UncompressedRoom
+from provd.recovery.rescue.candidates import missing_room
 from provd.recovery.rescue.facts import RescueFacts
-from provd.recovery.rescue.options import missing_room
-from provd.recovery.rescue.sources import backed_up, boot_disk
+from provd.recovery.rescue.sources import backed_up
 
 Copy = Backup | Replica | None
 

@@ -5,11 +5,11 @@ The owner can take days for the hardware, and only then knows the new machine. S
 
 from attrs import evolve
 
+from provd.cluster.leave import save_config
 from provd.domain.activity import Event, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.domain.recovery.move import next_steps
-from provd.host_os.config_backup import save_step
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
 from provd.provisioning.rebuild.operation import SAVE_AND_EMPTY
@@ -27,7 +27,7 @@ def _start(
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
-    save_step.begin_config_backup(change, host, operation, options)
+    save_config.begin_config_backup(change, host, operation, options)
     message = f"{operation.noun} started by {operation.started_by}: no disk is erased"
     change.note(NewActivity(event=Event.MOVE_STARTED, message=message, host_id=host.id))
 

@@ -5,7 +5,9 @@ from contextlib import suppress
 
 import trio
 
+from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.cluster.quorum_guard import guard_quorum
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed
@@ -26,7 +28,7 @@ async def _save(context: Context) -> None:
     async def save() -> None:
         await save_last_state(context)
 
-    await context.services.gate.wait(context, also=save, seconds=READY_SECONDS)
+    await context.services[Gate].wait(context, also=save, seconds=READY_SECONDS)
 
 
 async def _switch_off(context: Context) -> None:
@@ -43,9 +45,7 @@ async def _switch_off(context: Context) -> None:
 
 
 def _was_asked(context: Context) -> bool:
-    return context.fleet.store.read(
-        lambda db: activity.has_in(db, context.operation.id, [Event.MOVE_SHUTS_DOWN])
-    )
+    return context.store.read(lambda db: activity.has_in(db, context.operation.id, [Event.MOVE_SHUTS_DOWN]))
 
 
 async def _until_off(context: Context) -> None:
@@ -58,7 +58,7 @@ async def _until_off(context: Context) -> None:
 
 
 async def _is_off(context: Context) -> bool:
-    if (await context.services.old_machines.look(context.host)).answers:
+    if (await context.services[OldMachines].look(context.host)).answers:
         return False
     if not context.avoided_node:
         return True
@@ -73,12 +73,7 @@ def way_on(context: Context) -> Iterator[str]:
         yield f"If {context.node} is off, start it from its old disk. Repair it if steps are unfinished."
 
 
-async def _end(context: Context) -> None:
-    await context.report(Event.MOVE_ENDED, f"{context.node} stays on its old disk")
-
-
 SAVE = Step(name="save_last_state", title="Save and verify its last settings", do=_save)
 SWITCH_OFF = Step(
     name=move.SWITCH_OFF, title="Switch it off", do=_switch_off, is_irreversible=True, on_cancel=way_on
 )
-GO_BACK = Step(name=move.WAITS, title="Keep its old disk", do=_end, when=lambda it: move.WAITS in it.owed)

@@ -4,28 +4,28 @@ from collections.abc import Iterator
 
 from attrs import evolve
 
-from provd.cluster.drain import shutdown
+from provd.cluster.ceph import steps
+from provd.cluster.drain import end_move, shutdown
 from provd.cluster.drain import steps as guests
 from provd.cluster.final_backup import restore as bring_back
 from provd.cluster.guests import autostart, restore_steps
 from provd.cluster.guests.unfinished import SETTLE_RESCUE
-from provd.cluster.join import weighted_votes
+from provd.cluster.join import match_versions, weighted_votes
 from provd.cluster.qdevice import steps as qdevice
 from provd.cluster.replication import steps as replication
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation, OperationOptions
+from provd.domain.operations import Operation
 from provd.domain.provisioning.profile import Repositories
-from provd.host_os.apt import match_versions
-from provd.host_os.ceph import steps
+from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Services
 from provd.operations.definition import Definition, Phase
-from provd.operations.step import Step
+from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.steps import offline_install, restore, set_up, start_servers
 from provd.proxmox.access import ClusterAccess
-from provd.recovery.move import steps as move
+from provd.recovery.repair.options import ProfileOptions, RepairOptions
 from provd.recovery.replace import steps as replace_steps
 from provd.store import unfinished_steps
 from provd.store.host_changes import Change
@@ -53,7 +53,7 @@ _STEPS = (
     steps.END_NOOUT,
     replication.RESUME_REPLICATION,
     guests.END_MAINTENANCE,
-    move.GO_BACK,
+    end_move.GO_BACK,
     *bring_back.STEPS,
     guests.RETURN_GUESTS,
     steps.WAIT_FOR_CEPH,
@@ -99,7 +99,7 @@ def _other_way(host: Host, owed: frozenset[str]) -> str:
 
 
 def _start_profile(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: ProfileOptions
 ) -> None:
     if host.state is not State.READY:
         raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
@@ -107,13 +107,13 @@ def _start_profile(
         raise Conflict(NEEDS_KEY)
     if (
         options.only_repository
-        and services.profiles.of(host).repositories is not Repositories.NO_SUBSCRIPTION
+        and services[HostProfiles].of(host).repositories is not Repositories.NO_SUBSCRIPTION
     ):
         raise Conflict(f"first set `repositories: no-subscription` in the profile of {host.hostname}")
 
 
 def _start_repair(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RepairOptions
 ) -> None:
     if reason := why_no_repair(services.access, host, unfinished_steps.steps(change.db, host.id)):
         raise Conflict(reason)
@@ -121,11 +121,19 @@ def _start_repair(
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
+def _is_partial_repair(situation: Situation) -> bool:
+    return isinstance(situation.options, RepairOptions) and situation.options.only is not None
+
+
+def _is_only_repository(situation: Situation) -> bool:
+    return isinstance(situation.options, ProfileOptions) and situation.options.only_repository
+
+
 def _if_unfinished(step: Step) -> Step:
     if step in start_servers.STEPS:
         return evolve(step, when=start_servers.has_unfinished_servers)
     if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
-        return evolve(step, when=lambda it: step.name in it.owed or it.options.only is not None)
+        return evolve(step, when=lambda it: step.name in it.owed or _is_partial_repair(it))
     causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
     return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
 
@@ -140,18 +148,24 @@ def _repair_steps() -> Iterator[Step]:
 
 
 def _if_whole(step: Step) -> Step:
-    return evolve(step, when=lambda it: step.when(it) and not it.options.only_repository)
+    return evolve(step, when=lambda it: step.when(it) and not _is_only_repository(it))
 
 
-_APPLY = (set_up.LOG_IN, set_up.FREE_REPOSITORY, *map(_if_whole, (*SET_UP, set_up.CHECK_RESTART)))
+_APPLY = (
+    set_up.LOG_IN,
+    evolve(set_up.FREE_REPOSITORY, when=_is_only_repository),
+    *map(_if_whole, (*SET_UP, set_up.CHECK_RESTART)),
+)
 
 PROFILE = Definition(
     phases=[Phase(State.READY, "Apply the profile", _APPLY)],
+    options=ProfileOptions,
     on_start=_start_profile,
 )
 
 REPAIR = Definition(
     phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *_repair_steps()])],
+    options=RepairOptions,
     on_start=_start_repair,
     strict=True,
 )

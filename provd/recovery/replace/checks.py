@@ -5,14 +5,14 @@ from collections.abc import Sequence
 from attrs import evolve
 
 from provd.cluster.dead_node.disks import missing_disks, overwritten_disks
-from provd.cluster.dead_node.power_check import SignsOfLife, votes_to_lower
+from provd.cluster.dead_node.is_dead import OLD_SYSTEM, is_dead
+from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.last_node import facts as last_node
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.quorum import reinstall_only_node
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.cluster.cluster import Cluster, Node, Survey
+from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.config_backup import OUTDATED_AFTER
 from provd.domain.cluster.quorum import regain_command
 from provd.domain.cluster.untested import Untested
@@ -34,7 +34,7 @@ from provd.recovery.replace import guest_checks
 from provd.recovery.replace.facts import ReplacementFacts
 from provd.recovery.replace.lost_settings import as_sentence
 
-OLD_SYSTEM, QUORUM = "old system", "quorum"
+QUORUM = "quorum"
 
 _RUNNING_NODE = frozenset({"disks", "settings", protected_volumes.NAME})
 """These checks of a rebuild need a member that runs."""
@@ -71,42 +71,6 @@ def move(facts: ReplacementFacts) -> Check | None:
     message = f"This completes the move of {name}. Once it has started, you cannot go back to the old disk."
     advice = "Keep that disk out of the machine until all guests work. What is listed as lost stays on it."
     return warning("move", message, advice=advice)
-
-
-def is_dead(
-    name: str, member: Node | None, life: SignsOfLife, *, declared_off: bool, other_machine: bool
-) -> Check:
-    """The operation asks this again under the membership lock, and also `has_quorum`."""
-    if member is not None and member.online:
-        advice = (
-            f"For a new disk, press “Move to new hardware…” or run `provd host move {name.lower()}`. "
-            f"Rebuild it instead to install it on the same disk. {ask_forecast(name)}"
-        )
-        return impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice=advice)
-    if life.answers:
-        message = f"{name} still runs: its API or SSH answers."
-        return impossible(OLD_SYSTEM, message, advice="Repair its network or corosync, or switch it off.")
-    if life.power is PowerState.OFF:
-        return ok(OLD_SYSTEM, f"{life.driver} reports that {name} is off.")
-    if not declared_off:
-        return impossible(
-            OLD_SYSTEM,
-            f"{name} is offline, but it may still run guests and write to shared storage.",
-            f"{life.driver} reports that it is on" if life.driver else "no power driver reports its state",
-            "Switch it off or take its old system disk out. Then confirm that: with the check box, with "
-            "`--old-system-is-off`, or with `old_system_is_off` in the API.",
-        )
-    if life.power is PowerState.ON and other_machine:
-        advice = "Switch it off. Override this check only if that driver now controls the new machine."
-        return blocked(OLD_SYSTEM, f"{life.driver} reports that the old machine is on.", advice=advice)
-    if life.power is PowerState.ON:
-        return warning(
-            OLD_SYSTEM,
-            f"{life.driver} reports that {name} is on. It may only be cut off, and still run guests.",
-            advice="Unless its old system disk is dead, out or overwritten, switch it off first: "
-            f"`provd host power {name.lower()} off`.",
-        )
-    return ok(OLD_SYSTEM, f"You have confirmed that the old system of {name} is off.")
 
 
 def access(facts: ReplacementFacts) -> Check | None:

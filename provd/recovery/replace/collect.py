@@ -1,6 +1,5 @@
 """Collects the facts for a replacement. What a rebuild reads from the member comes from its snapshot."""
 
-import re
 from collections.abc import Mapping, Sequence
 from functools import partial
 
@@ -11,15 +10,15 @@ from provd.cluster.dead_node.disks import DeadNode
 from provd.cluster.dead_node.guests import read_recoveries
 from provd.cluster.dead_node.last_forecast import with_last_forecast
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
+from provd.cluster.dead_node.saved_config import _addresses, _open, _snapshots
 from provd.cluster.last_node.facts import read_last_node, saved_recoveries
 from provd.config.provisioning import Config
 from provd.domain.baremetal.hardware import Link
 from provd.domain.baremetal.identity import Match, compare, parse_label
-from provd.domain.cluster.cluster import Node, Survey
-from provd.domain.cluster.config_backup import ConfigBackup
+from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import recognize
 from provd.domain.disks.names import Form, form_of
-from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
@@ -241,41 +240,6 @@ def _old_node(facts: ReplacementFacts) -> DeadNode:
     return DeadNode(facts.old, facts.new_disks, _addresses(facts.host, facts.member, facts.old))
 
 
-async def dead_node(old_system: SystemReader, host: Host, member: Node | None) -> DeadNode:
-    """What its newest readable snapshot tells about an offline member."""
-    _, old, _ = await open_settings(old_system, host, None)
-    return DeadNode(old, None, _addresses(host, member, old))
-
-
-async def open_settings(
-    old_system: SystemReader, host: Host, wanted: int | None
-) -> tuple[ConfigBackup | None, Settings | None, str]:
-    """Those that a replacement restores. Raises `Invalid` if the host lacks the `wanted` ones."""
-    return await _open(old_system, old_system.store.read(lambda db: _snapshots(db, host, wanted)))
-
-
-def _addresses(host: Host, member: Node | None, old: Settings | None) -> frozenset[str]:
-    interfaces = old.read("etc/network/interfaces") if old is not None else ""
-    configured = re.findall(r"(?m)^\s*address\s+([^\s/]+)", interfaces)
-    links = member.links.values() if member is not None else ()
-    return frozenset(str(one).lower() for one in (host.ip, *links, *configured) if one)
-
-
-async def _open(
-    old_system: SystemReader, choices: Sequence[ConfigBackup]
-) -> tuple[ConfigBackup | None, Settings | None, str]:
-    """The first one that can be read, and why the very first cannot."""
-    unread = ""
-    for snapshot in choices:
-        try:
-            return snapshot, await old_system.open(snapshot), unread
-        except StoreUnavailable:
-            raise
-        except (StoreError, ProfileFailed) as exc:
-            unread = unread or f"in the saved settings {snapshot.id}, {exc}"
-    return next(iter(choices), None), None, unread
-
-
 def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
     """None: the same machine. Raises `Conflict` if the machine is a host that may be in use."""
     if mac is None or mac == host.mac:
@@ -347,19 +311,3 @@ def _check_request(host: Host, request: ReplaceRequest) -> None:
                 raise Invalid("is only for another machine: also send its `mac`", field)
     if named := [name for name in request.disks if form_of(name) not in (Form.SERIAL, Form.LINK)]:
         raise Invalid(f"{named[0]} can be any disk after a change of hardware. Use a serial number", "disks")
-
-
-def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
-    """The best comes first. An attempt that is not complete keeps its snapshot."""
-    kept = config_backup.history(db, host.id)
-    if wanted is None:
-        return sorted(
-            kept,
-            key=lambda one: (one.pinned, not one.facts.half_restored, one.is_regular, one.id),
-            reverse=True,
-        )
-    for one in kept:
-        if one.id == wanted:
-            return [one]
-    known = ", ".join(str(one.id) for one in kept) or "none"
-    raise Invalid(f"{host.hostname} has no saved settings {wanted}. It has: {known}", "snapshot")

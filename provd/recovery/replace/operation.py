@@ -9,13 +9,14 @@ from provd.cluster.last_node import steps as last_node
 from provd.cluster.leave import steps as leave
 from provd.domain.cluster.config_backup import Membership, NodeFacts
 from provd.domain.hosts import Host
-from provd.domain.operations import Departure, Operation, OperationOptions
+from provd.domain.operations import Departure, Operation
 from provd.operations.context import Services
 from provd.operations.definition import Phase
 from provd.operations.step import Situation, Step
 from provd.provisioning.rebuild.operation import PHASES, REBUILD, prepare_installation, with_servers
 from provd.provisioning.rebuild.steps import join, set_up, start_servers
 from provd.recovery.replace import steps
+from provd.recovery.replace.options import ReplaceOptions
 from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -23,11 +24,10 @@ from provd.store.recovery import replace
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: ReplaceOptions
 ) -> None:
     db, member, replacement = change.db, options.member, options.replacement
     assert member is not None
-    assert replacement is not None
     future = evolve(host, server_type=replacement.server_type)
     if replacement.machine is not None:
         future = evolve(future, mac=replacement.machine.mac, memory_mib=None)
@@ -65,7 +65,8 @@ def _instead_of(step: Step) -> tuple[Step, ...]:
 
 def _unless_last_node(step: Step) -> Step:
     def when(it: Situation) -> bool:
-        return step.when(it) and (it.options.replacement is None or it.options.replacement.revival is None)
+        is_last_node = isinstance(it.options, ReplaceOptions) and it.options.replacement.revival is not None
+        return step.when(it) and not is_last_node
 
     return evolve(step, when=when) if step.name in last_node.OF_THE_OLD_CLUSTER else step
 
@@ -93,5 +94,7 @@ REPLACE = evolve(
         ),
         _READY,
     ],
+    options=ReplaceOptions,
     on_start=_start,
+    is_urgent=True,
 )

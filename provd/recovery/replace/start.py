@@ -10,7 +10,7 @@ from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.config_backup import Membership
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId
-from provd.domain.operations import Kind, Operation, OperationOptions, Safeguards
+from provd.domain.operations import Kind, Operation, Safeguards
 from provd.domain.recovery.replace import GuestRestore, NewMachine, Replacement, ShownBackup
 from provd.host_os.config_backup.diff_versions import ROOT_KEY, machine_of
 from provd.operations.runner import Operations
@@ -20,6 +20,7 @@ from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.recovery.replace.checks import run_replacement_checks
 from provd.recovery.replace.collect import ReplacementReader
 from provd.recovery.replace.facts import ReplacementFacts, ReplaceRequest
+from provd.recovery.replace.options import ReplaceOptions
 from provd.store import operations
 from provd.store.host_changes import Fleet
 
@@ -66,7 +67,7 @@ class ReplaceStarter:
 
 def options_of(
     report: PreflightReport, facts: ReplacementFacts, restores: Sequence[GuestRestore] = ()
-) -> OperationOptions:
+) -> ReplaceOptions:
     request, host = facts.request, facts.newcomer.host
     saved = facts.snapshot.facts.membership if facts.snapshot is not None else Membership()
     removed = Node(
@@ -75,9 +76,9 @@ def options_of(
     machine = machine_of(facts.old) if facts.old is not None and facts.candidate is None else None
     root_key = facts.old.read(ROOT_KEY).split()[1:2] if facts.old is not None else []
     jobs = facts.survey.replication if isinstance(facts.survey, Survey) else None
-    return OperationOptions(
+    return ReplaceOptions(
         member=facts.member or removed,
-        onto=facts.newcomer.onto.system if facts.newcomer.onto is not None else None,
+        manual_install=facts.newcomer.onto.system if facts.newcomer.onto is not None else None,
         qdevice=facts.cluster is not None and facts.cluster.qdevice_votes > 0,
         replication=any(job.target.lower() == facts.name for job in jobs or ()),
         machine=machine.identity if machine is not None and machine.identity.has(host.mac) else None,

@@ -7,10 +7,16 @@ from ipaddress import ip_address
 import trio
 from attrs import evolve
 
-from provd.baremetal.boot_steps import offer_installer
+from provd.baremetal.boot_steps import manual_install_of, offer_installer
+from provd.cluster.ceph.steps import START_CEPH
 from provd.cluster.dead_node import confirmation
+from provd.cluster.dead_node.is_dead import is_dead
+from provd.cluster.dead_node.power_check import OldMachines
+from provd.cluster.guests.restore_steps import RESTORE_GUESTS
 from provd.cluster.infrastructure_guests import uplink
 from provd.cluster.last_node.steps import require_others_off
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.replication.steps import keep_old_disks
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import WakeOnLan
@@ -19,13 +25,13 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import ANSWERED, SETTLED
 from provd.domain.operations import Stage
 from provd.domain.recovery.replace import FormerHost, FormerSystem, NewMachine, Replacement
-from provd.host_os.ceph.steps import START_CEPH
+from provd.host_os.profile.apply import HostProfiles
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.provisioning.hosts.hardware_history import replace_hardware
 from provd.proxmox.read.guests import output_of
 from provd.recovery.replace import commands
-from provd.recovery.replace.checks import has_quorum, is_dead
+from provd.recovery.replace.checks import has_quorum
 from provd.recovery.replace.collect import as_member, find_candidate
 from provd.recovery.replace.corosync_key import KeyUnchanged, catch_up, renew_key, uses_key
 from provd.store import hosts, operations, unfinished_steps
@@ -46,20 +52,20 @@ _BEGIN_AGAIN = "Switch it off, and replace it again."
 
 def replacement_of(context: Context) -> Replacement:
     """The last one of the host."""
-    return context.fleet.store.read(lambda db: replace.of_host(db, context.host_id))[0]
+    return context.store.read(lambda db: replace.of_host(db, context.host_id))[0]
 
 
 async def _confirm_dead(context: Context) -> None:
     """One transaction takes the membership lock, changes the machine and offers any installer."""
     if context.host.state in SETTLED and _former(context) is None:
         begin = partial(_begin, context, replacement_of(context))
-        await context.services.membership_lock.acquire(context.operation, partial(_obstacle, context), begin)
+        await context.services[MembershipLock].acquire(context.operation, partial(_obstacle, context), begin)
 
 
 async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
     """Raises `CannotInstall` if the old system may run: the operation may have waited since its checks."""
     replacement, node = replacement_of(context), context.node
-    life, cluster = await context.services.old_machines.look(context.host, context.onto), None
+    life, cluster = await context.services[OldMachines].look(context.host, manual_install_of(context)), None
     if replacement.revival is None:
         cluster = await context.services.admin.cluster(context.password, avoid=node)
     else:
@@ -106,12 +112,12 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
         unfinished_steps.put(
             db, context.host_id, FORGET_CEPH.name, "Ceph still lists the services of its old system."
         )
-    for step in (RESTORE_GUESTS, uplink.START_NETWORK, uplink.START_SERVERS):
+    for step in (RESTORE_GUESTS.name, uplink.START_NETWORK, uplink.START_SERVERS):
         unfinished_steps.resolve(db, context.host_id, step)  # Only the last request counts.
     uplink.mark_servers_unfinished(db, context.host_id, replacement.servers)
     asked = ", ".join(str(one.vmid) for one in replacement.restores)
     message = f"These guests are to be restored: {asked}." if asked else "Its guests have not been checked."
-    unfinished_steps.put(db, context.host_id, RESTORE_GUESTS, message)
+    unfinished_steps.put(db, context.host_id, RESTORE_GUESTS.name, message)
 
 
 def _as_it_is(context: Context, db: Db) -> FormerHost:
@@ -142,7 +148,7 @@ def _to_put_back(context: Context) -> FormerHost | None:
     """Until the old system is locked out or a new one is installed, the host can be its old machine again."""
     if _has_switched_key(context):
         return None
-    is_untouched = context.onto is not None and context.must_leave
+    is_untouched = manual_install_of(context) is not None and context.must_leave
     return _former(context) if is_untouched or context.host.state not in ANSWERED else None
 
 
@@ -156,7 +162,7 @@ def _has_switched_key(context: Context) -> bool:
 
 
 def _former(context: Context) -> FormerHost | None:
-    return context.fleet.store.read(lambda db: replace.former(db, context.operation.id))
+    return context.store.read(lambda db: replace.former(db, context.operation.id))
 
 
 async def _undo_take_over(context: Context) -> None:
@@ -210,7 +216,7 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
     mapping = "".join(f", {one.name} is {one.mac}" for one in machine.cards)
     message = f"{host.hostname} now boots from {machine.mac} instead of {host.mac}{mapping}"
     change.note(context.activity(Event.HOST_CONFIGURED, message))
-    server_type = context.services.profiles.server_types.of(host)
+    server_type = context.services[HostProfiles].server_types.of(host)
     drivers = host.options.power or (server_type.power if server_type is not None else ())
     if not all(isinstance(one, WakeOnLan) for one in drivers):
         hosts.set_options(db, host.id, evolve(host.options, power=(WakeOnLan(),)))
@@ -228,7 +234,7 @@ async def _runs_again(context: Context) -> str:
     entry = (await services.admin.cluster(context.password, avoid=node)).node(node)
     if entry is not None and entry.online:
         return f"{node} runs again. Switch it off, or mark the host as ready."
-    if await services.old_machines.api_answers(node, context.onto):
+    if await services[OldMachines].api_answers(node, manual_install_of(context)):
         return f"The old system of {node} runs again: its API answers. {_BEGIN_AGAIN}"
     reason = await confirmation.why_ended(context)
     return reason and f"{reason} {_BEGIN_AGAIN}"
@@ -248,7 +254,7 @@ async def _record_lockout(context: Context) -> str:
 
 async def _renew_key(context: Context) -> str:
     admin = context.services.admin
-    await context.services.membership_lock.acquire(context.operation)
+    await context.services[MembershipLock].acquire(context.operation)
     cluster = await admin.cluster(context.password, avoid=context.node)
     if obstacle := await _runs_again(context):
         raise CannotInstall(obstacle)
@@ -267,7 +273,7 @@ async def _renew_key(context: Context) -> str:
             await context.resolve(replace.LOCKED_OUT)
         raise failure
     if not context.must_leave:
-        await context.services.membership_lock.release(context.operation)
+        await context.services[MembershipLock].release(context.operation)
     if not await uses_key(admin, avoid=context.node):
         message = (
             "corosync.conf turns authentication off, so no key keeps the old system out: set secauth: on. "
@@ -289,14 +295,14 @@ async def _remove(context: Context) -> None:
         raise CannotInstall(obstacle)
     if cluster.quorate:  # Otherwise only the removal makes the jobs writable.
         await keep_old_disks(context)
-    await services.leave.leave_when_offline(context)
+    await services[ClusterLeave].leave_when_offline(context)
     await keep_old_disks(context)
 
 
 async def _revoke_keys(context: Context) -> str:
     admin = context.services.admin
     cluster = await admin.cluster(context.password, avoid=context.node)
-    past = context.fleet.store.read(lambda db: replace.of_host(db, context.host_id))
+    past = context.store.read(lambda db: replace.of_host(db, context.host_id))
     keys, sharing = {one.root_key for one in past} - {""}, []
     for node in (one for one in cluster.nodes if one.online):
         if (own := await _root_key(context, node.name)) in keys:
@@ -356,7 +362,7 @@ async def _share_key(context: Context) -> str:
 
 def _require_trusted(context: Context, name: str) -> None:
     """The key opens the cluster, so no unknown machine gets it, and none that is being replaced."""
-    read = context.fleet.store.read
+    read = context.store.read
     pinned = any(one.name == name and one.ssh_host_keys for one in read(nodes.everyone))
     for host in read(hosts.everyone):
         if host.hostname == name.lower():
@@ -385,8 +391,6 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"{context.node} stays removed from the cluster. The configurations of its guests stay."
 
 
-RESTORE_GUESTS = "restore_guests"
-
 CONFIRM_DEAD = Step(
     name="confirm_dead",
     title="Make sure that the old system is off",
@@ -396,15 +400,22 @@ CONFIRM_DEAD = Step(
     on_cancel=_on_early_cancel,
 )
 RENEW_KEY = Step(
-    name="renew_key", title="Give the cluster a new corosync key", do=_renew_key, on_cancel=_on_cancel
+    name="renew_key",
+    title="Give the cluster a new corosync key",
+    do=_renew_key,
+    on_cancel=_on_cancel,
+    prevents_retry=True,
 )
-REMOVE_DEAD = Step(name=replace.LOCKED_OUT, title="Remove the dead node", do=_remove)
-REVOKE_KEYS = Step(name="revoke_keys", title="Revoke the keys of the old system", do=_revoke_keys)
+REMOVE_DEAD = Step(name=replace.LOCKED_OUT, title="Remove the dead node", do=_remove, prevents_retry=True)
+REVOKE_KEYS = Step(
+    name="revoke_keys", title="Revoke the keys of the old system", do=_revoke_keys, prevents_retry=True
+)
 FORGET_CEPH = Step(
     name="forget_ceph",
     title="Remove its old Ceph services",
     do=_forget_ceph,
     when=lambda it: it.options.safeguards.ceph,
+    prevents_retry=True,
 )
 SHARE_KEY = Step(name="share_key", title="Give the key to nodes that were offline", do=_share_key)
 

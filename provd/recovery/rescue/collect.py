@@ -1,16 +1,18 @@
 """Reads the facts of a rescue. Its questions run side by side, and each one serves many guests."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 
 import trio
-from attrs import Factory, define, evolve, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.cluster.dead_node.backup_listing import list_backups
 from provd.cluster.dead_node.backup_search import read_ahead
 from provd.cluster.dead_node.disks import node_name
 from provd.cluster.dead_node.guests import RecoveryReader
 from provd.cluster.dead_node.power_check import OldMachines, SignsOfLife
+from provd.cluster.dead_node.rescue_cache import Remembered, RescueCache
+from provd.cluster.dead_node.saved_config import dead_node
 from provd.cluster.guests import move_config
 from provd.cluster.guests.restore_volumes.capacity import usable
 from provd.cluster.ok_to_stop.unavailable import Away
@@ -21,13 +23,12 @@ from provd.domain.hosts import Host
 from provd.domain.recovery.rescue import RescueRequest
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.proxmox.read import guests as remains
-from provd.proxmox.read.backups import BackupContent, ListedBackup, read_bound_jobs
+from provd.proxmox.read.backups import read_bound_jobs
 from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guest_config import is_true
-from provd.proxmox.read.guests import StorageDefinition, StoredGuest
+from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, each, run_on
 from provd.proxmox.read.resources import Inactive, Offers, read_offers, read_room
-from provd.recovery.replace.collect import dead_node
 from provd.recovery.replace.corosync_key import read_conf
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.store import operations
@@ -35,32 +36,20 @@ from provd.store.database import Db, now
 from provd.store.guests import guest_orders
 from provd.store.monitoring import node_readings
 
-REMEMBERED_SECONDS = 900.0
 SECOND_LOOK_SECONDS = 1.0
 """A system that runs answers within that time. Only a dead one makes provd wait longer."""
-
-
-@define
-class Remembered:
-    """What takes long to ask again. Before each move, the operation lists the backup, and looks for life."""
-
-    until: float
-    opened: dict[ListedBackup, BackupContent] = Factory(dict)
-    life: SignsOfLife | None = None
-    storages: Mapping[str, StorageDefinition] = Factory(dict)
-    """Each plan reads them again, so only its operation uses these."""
 
 
 @frozen(eq=False)
 class RescueReader:
     old_system: SystemReader
     old_machines: OldMachines
-    _remembered: dict[str, Remembered] = Factory(dict)
+    cache: RescueCache = Factory(RescueCache)
 
     async def collect(self, host: Host, request: RescueRequest, known: Collection[int]) -> RescueFacts:
         """`known` are guests that the host has had."""
         self.old_system.admin.forget_logins()
-        memory = self.remembered(host)
+        memory = self.cache.of(host)
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._look_for_life, host, memory)
             try:
@@ -68,12 +57,6 @@ class RescueReader:
             except ClusterFailed as exc:
                 facts = RescueFacts(node=host.hostname, at=now(), cluster=str(exc))
         return evolve(facts, life=memory.life or SignsOfLife())
-
-    def remembered(self, host: Host) -> Remembered:
-        memory = self._remembered.get(host.hostname)
-        if memory is None or memory.until < trio.current_time():
-            memory = self._remembered[host.hostname] = Remembered(trio.current_time() + REMEMBERED_SECONDS)
-        return memory
 
     async def _look_for_life(self, host: Host, memory: Remembered) -> None:
         if memory.life is None or memory.life.answers:

@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from attrs import evolve, frozen
 
+from provd.cluster.dead_node.is_dead import OLD_SYSTEM, is_dead
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.cluster.drain import placement
 from provd.cluster.drain.placement import Placement, Way
@@ -17,10 +18,9 @@ from provd.domain.recovery.forecast.words import ask_forecast
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
-from provd.recovery.replace.checks import OLD_SYSTEM, is_dead
 from provd.recovery.rescue import explain
+from provd.recovery.rescue.candidates import Option, best_option
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
-from provd.recovery.rescue.options import Option, best_option
 from provd.recovery.rescue.quorum import quorum_for_rescue
 from provd.recovery.rescue.sources import copies
 

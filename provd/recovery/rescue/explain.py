@@ -20,8 +20,8 @@ from provd.domain.recovery.rescue import (
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
+from provd.recovery.rescue.candidates import Option, is_detour, missing_room
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
-from provd.recovery.rescue.options import Option, is_detour, missing_room
 
 BACKUPS_OFFERED = 30
 

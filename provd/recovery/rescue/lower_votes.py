@@ -2,12 +2,12 @@
 
 import trio
 
-from provd.cluster.dead_node.power_check import votes_to_lower
+from provd.cluster.dead_node.is_dead import is_dead
+from provd.cluster.dead_node.power_check import OldMachines, votes_to_lower
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.quorum import after_restart
 from provd.domain.errors import ClusterFailed
 from provd.operations.context import Context
-from provd.recovery.replace.checks import is_dead
 from provd.recovery.rescue.quorum import quorum_for_rescue
 from provd.system.polling import Pauses
 
@@ -23,7 +23,7 @@ async def lower_votes(context: Context, *, declared_off: bool) -> None:
     admin, node = context.services.admin, context.node
     if (await admin.cluster(None, avoid=node)).quorate:
         return
-    life = await context.services.old_machines.look(context.host)
+    life = await context.services[OldMachines].look(context.host)
     cluster = await admin.cluster(None, avoid=node)
     if cluster.quorate:
         return

@@ -7,12 +7,12 @@ from itertools import takewhile
 
 from attrs import evolve
 
+from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.migration import Capacity, Needs
 from provd.domain.recovery.rescue import Loss
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import RescueFacts
-from provd.recovery.rescue.sources import boot_disk
 
 _PORT = re.compile(r"(usb|hostpci|serial|parallel)\d+")
 _NAMES_ONE_DEVICE = re.compile(r"/dev/\w+/by-id/")

@@ -11,21 +11,21 @@ from provd.domain.guests.guest_orders import Finding, GuestAction, GuestOrder
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation, OperationOptions
+from provd.domain.operations import Operation
 from provd.domain.text.wording import capitalized
 from provd.operations.context import Context, Services
 from provd.operations.definition import Definition, Phase
 from provd.operations.step import Step
 from provd.recovery.rescue.lower_votes import lower_votes
+from provd.recovery.rescue.options import RescueOptions
 from provd.store.guests import guest_orders, guest_progress
 from provd.store.host_changes import Change
 
 
 def _start(
-    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+    services: Services, change: Change, host: Host, operation: Operation, options: RescueOptions
 ) -> None:
-    orders = options.guest_orders
-    assert orders is not None
+    orders = options.orders
     is_empty = not orders.guests and not orders.lower_expected_votes
     if is_empty or len({one.vmid for one in orders.guests}) < len(orders.guests):
         raise Invalid("name at least one guest, and each only once", "guests")
@@ -59,7 +59,7 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
 
 
 async def _recover(context: Context) -> str:
-    read, operation = context.fleet.store.read, context.operation.id
+    read, operation = context.store.read, context.operation.id
     orders = read(lambda db: guest_orders.orders(db, operation))
     declared_off = orders.old_system_is_off and confirmation.is_recent(context.operation)
     if orders.lower_expected_votes:
@@ -99,5 +99,7 @@ RECOVER_GUESTS = Step(
 )
 
 GUESTS = Definition(
-    phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])], on_start=_start
+    phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])],
+    options=RescueOptions,
+    on_start=_start,
 )

@@ -5,6 +5,7 @@ from datetime import datetime, timedelta
 
 from attrs import evolve, frozen
 
+from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.infrastructure_guests import Server
 from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, restoration
 from provd.domain.recovery.rescue import Source
@@ -110,13 +111,3 @@ def backed_up(guest: StoredGuest) -> list[str]:
     if guest.kind == "lxc":
         return [one.key for one in guest.disks if one.key == "rootfs" or (one.storage and one.backup)]
     return [one.key for one in guest.disks if is_true(guest.config.options(one.key).get("backup", "1"))]
-
-
-def boot_disk(guest: StoredGuest) -> str:
-    """A virtual machine without it would count as running, and serve nobody."""
-    keys = [one.key for one in guest.disks if guest.has_system_in([one.key])]
-    named = [
-        *guest.config.options("boot").get("order", "").split(";"),
-        guest.config.settings.get("bootdisk", ""),
-    ]
-    return next((key for key in (*named, *keys) if key in keys), "")

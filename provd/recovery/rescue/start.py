@@ -11,7 +11,7 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.guests.guest_orders import GuestAction, GuestOrders
 from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.operations import Kind, Operation
 from provd.domain.recovery.rescue import GuestChoice, RescuePlan, RescueRequest
 from provd.operations.context import ASK_SECONDS
 from provd.operations.runner import Operations
@@ -20,6 +20,7 @@ from provd.proxmox.read import guests
 from provd.recovery.rescue.collect import RescueReader
 from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import RescueFacts
+from provd.recovery.rescue.options import RescueOptions
 from provd.store import hosts, operations
 from provd.store.guests import guest_orders
 from provd.store.host_changes import Change, Fleet
@@ -51,7 +52,7 @@ class Rescues:
         plain = tuple(evolve(one, storages={}, after=()) for one in orders.guests if one not in moved)
         if not moved:
             running = await self._already_running(host_id, orders)
-            options = OperationOptions(guest_orders=evolve(orders, guests=plain), already_running=running)
+            options = RescueOptions(orders=evolve(orders, guests=plain), already_running=running)
             return await self.operations.start(host_id, Kind.GUESTS, by, options)
         request = RescueRequest(
             guests=tuple(
@@ -108,5 +109,5 @@ class Rescues:
             return host
 
         failed = tuple(GuestProgress(one.vmid, GuestStage.FAILED, detail=one.why_it_stays) for one in behind)
-        options = OperationOptions(guest_orders=orders, stay_behind=failed)
+        options = RescueOptions(orders=orders, stay_behind=failed)
         return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)

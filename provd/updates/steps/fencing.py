@@ -5,9 +5,11 @@ from contextlib import suppress
 
 import trio
 
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete
 from provd.domain.text.wording import duration
+from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.read.fencing import Fencing
@@ -55,13 +57,13 @@ async def _arm(context: Context) -> str:
     if not context.has_unfinished(ARM_HA.name):
         return "provd has not disarmed it"
     # Another member may count on it for its own restart.
-    await context.services.membership_lock.acquire(context.operation)
+    await context.services[MembershipLock].acquire(context.operation)
     try:
         await context.services.admin.run(ARM)
         problem = "" if await _until(context, disarmed=False) else "it does not react"
     except ClusterFailed as exc:
         problem = str(exc)
-    await context.services.membership_lock.release(context.operation)
+    await context.services[MembershipLock].release(context.operation)
     if problem:
         raise context.incomplete(Event.HA_DISARMED, f"HA is still disarmed ({problem}): run `{ARM}`")
     await context.report(Event.HA_ARMED, "HA is armed again")
@@ -70,7 +72,7 @@ async def _arm(context: Context) -> str:
 
 def _may_arm(context: Context) -> bool:
     """Not while the member may still go down."""
-    progress = context.update_progress
+    progress = update_progress(context)
     return context.has_unfinished(ARM_HA.name) and (
         progress.before_restart is None or context.has_done("wait_for_boot")
     )

@@ -14,6 +14,7 @@ from provd.host_os.kernels import remove
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import steps
+from provd.updates.checks import NodeChecks
 from provd.updates.steps.packages import read_updates
 
 REMOVE_SECONDS = 1800.0
@@ -21,7 +22,7 @@ REMOVE_SECONDS = 1800.0
 
 def _last_report(context: Context) -> Updates:
     """Only the stored report knows the previous kernel."""
-    last = context.services.node_checks.pending.last(context.host)
+    last = context.services[NodeChecks].pending.last(context.host)
     return last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
 
 
@@ -30,7 +31,7 @@ def _names(kernels: Sequence[Kernel]) -> str:
 
 
 async def _remove(context: Context) -> str:
-    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     if any(row.outcome is Outcome.FAILED for row in rows):
         return "all stay, because a step has failed"
     if not _last_report(context).old_kernels:

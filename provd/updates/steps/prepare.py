@@ -4,14 +4,15 @@ from collections.abc import Iterator
 
 from attrs import evolve
 
+from provd.cluster.ceph import steps
 from provd.cluster.drain import steps as guests
 from provd.cluster.ok_to_stop.conditions import VOTES
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.cluster.ok_to_stop.unavailable import WAITS_FOR_CEPH, earlier_turn
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Result
 from provd.domain.errors import Incomplete
 from provd.host_os.ceph import osds as ceph_scripts
-from provd.host_os.ceph import steps
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store.cluster import maintenance
@@ -21,7 +22,7 @@ READY_SECONDS = 1800.0
 
 
 async def _wait_for_turn(context: Context) -> None:
-    await context.services.gate.wait_for_turn(context, earlier_turn)
+    await context.services[Gate].wait_for_turn(context, earlier_turn)
 
 
 async def _hold_ceph(context: Context) -> None:
@@ -34,7 +35,7 @@ async def _hold_ceph(context: Context) -> None:
 
 
 def _clears_noout(context: Context) -> bool:
-    is_on = context.fleet.store.read(lambda db: maintenance.is_on(db, context.host_id))
+    is_on = context.store.read(lambda db: maintenance.is_on(db, context.host_id))
     return context.has_unfinished(steps.END_NOOUT.name) and not is_on
 
 
@@ -55,7 +56,7 @@ def _hold_on_cancel(context: Context) -> Iterator[str]:
 
 async def _confirm_empty(context: Context) -> str:
     """It keeps the membership lock until the operation ends, so the next one knows that it may be off."""
-    checks = (await context.services.gate.wait(context, seconds=READY_SECONDS)).checks
+    checks = (await context.services[Gate].wait(context, seconds=READY_SECONDS)).checks
     if problem := " ".join(
         one.message for one in checks if one.name in VOTES and one.result is not Result.OK
     ):

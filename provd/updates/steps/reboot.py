@@ -6,14 +6,19 @@ from functools import partial
 
 import trio
 
+from provd.baremetal.pxe.start_machine import NetworkStart
 from provd.cluster.drain import shutdown
 from provd.cluster.drain.migrate import SHUTDOWN_SECONDS
+from provd.cluster.drain.restart import restart_of
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.baremetal.power import PowerAction, PowerFailed, PowerState
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
 from provd.domain.text.wording import duration
 from provd.domain.updates.packages import Running
-from provd.operations.context import Context, restart_of
+from provd.host_os.apt import run as apt
+from provd.host_os.apt.run import update_progress
+from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import activity
 from provd.store.host_changes import Change
@@ -39,7 +44,7 @@ async def has_restarted(context: Context, before: Running) -> bool:
 async def _restart(context: Context) -> None:
     """It holds the membership lock until the member is verified."""
     node, restart = context.node, restart_of(context)
-    if (before := context.update_progress.before_restart) is not None:  # provd was restarted.
+    if (before := update_progress(context).before_restart) is not None:  # provd was restarted.
         try:
             progress = await restart.progress()
         except (ClusterFailed, HostKeyMismatch):
@@ -52,13 +57,13 @@ async def _restart(context: Context) -> None:
     def begin(change: Change) -> None:
         pending.set_before_restart(change.db, context.operation.id, running)
 
-    apt_obstacle = partial(packages.apt_obstacle, context)
-    passed = await context.services.gate.wait(
+    apt_obstacle = partial(apt.apt_obstacle, context)
+    passed = await context.services[Gate].wait(
         context, begin, also=apt_obstacle, seconds=prepare.READY_SECONDS
     )
     await _arm(context)
     guests = frozenset[int]()
-    if context.update_progress.shut_down_guests:
+    if update_progress(context).shut_down_guests:
         guests = await shutdown.mark_start_unfinished(context, await restart.running_guests())
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
@@ -70,7 +75,7 @@ async def _arm(context: Context) -> None:
     cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
     others = cluster.without_node(context.node).nodes
     peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
-    progress, ask = context.update_progress, partial(context.ask, seconds=SLOW_SECONDS)
+    progress, ask = update_progress(context), partial(context.ask, seconds=SLOW_SECONDS)
     unpin_for = progress.next_kernel if progress.unpin_kernel else ""
     found = await kernel_trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
     if found.is_unprotected:
@@ -103,7 +108,7 @@ async def _is_offline(context: Context) -> bool:
 
 async def _undo_restart(context: Context) -> None:
     """Keep the lock until the cluster has seen the member go, so that nobody counts on its vote."""
-    before, pauses = context.update_progress.before_restart, Pauses(POLL_SECONDS)
+    before, pauses = update_progress(context).before_restart, Pauses(POLL_SECONDS)
     if before is None or context.has_done(WAIT_FOR_BOOT.name):
         return
     with trio.move_on_after(OFFLINE_SECONDS):
@@ -127,7 +132,7 @@ def _restart_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _wait_for_boot(context: Context) -> None:
-    node, before = context.node, context.update_progress.before_restart
+    node, before = context.node, update_progress(context).before_restart
     if before is None:  # provd was restarted after the refusal.
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
@@ -162,9 +167,9 @@ async def _wait_for_boot(context: Context) -> None:
 
 async def _reset_once(context: Context) -> bool:
     """Only if that brings the old kernel. A member that provd merely cannot reach may run guests."""
-    power, host, read = context.services.network_start.power, context.host, context.fleet.store.read
+    power, host, read = context.services[NetworkStart].power, context.host, context.store.read
     was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
-    if was_reset or not context.update_progress.reset_helps:
+    if was_reset or not update_progress(context).reset_helps:
         return False
     try:
         if not (
@@ -186,7 +191,7 @@ async def _reset_once(context: Context) -> bool:
 
 
 def _console_advice(context: Context) -> Iterator[str]:
-    progress = context.update_progress
+    progress = update_progress(context)
     if not progress.old_kernel:
         yield "Look at its console."
     elif progress.reset_helps:
@@ -200,7 +205,7 @@ def _console_advice(context: Context) -> Iterator[str]:
 
 async def _check_kernel(context: Context) -> str:
     node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
-    if (progress := context.update_progress).before_restart is None:
+    if (progress := update_progress(context)).before_restart is None:
         return "it was not restarted"
     found, now = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
     if now.kernel == progress.old_kernel:

@@ -5,6 +5,7 @@ from functools import partial
 
 from attrs import evolve
 
+from provd.cluster.ceph import steps as ceph
 from provd.cluster.drain import shutdown
 from provd.cluster.drain import steps as guests
 from provd.cluster.ok_to_stop.quorum import NO_QUORUM
@@ -14,14 +15,14 @@ from provd.domain.checks import Check
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests, Outcome
 from provd.domain.updates.packages import Updates
-from provd.host_os.ceph import steps as ceph
+from provd.host_os.apt.run import update_progress
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import steps
 from provd.store.cluster import maintenance
 from provd.store.host_changes import Change
 from provd.store.updates import pending, rollouts
-from provd.updates.checks import GuestChoice
+from provd.updates.checks import GuestChoice, NodeChecks
 from provd.updates.steps import fencing, packages, prepare, reboot
 from provd.updates.steps.verify import VERIFY_NODE
 
@@ -31,15 +32,15 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
     assert departure is not None, "it is saved when the operation starts"
     choice = GuestChoice(
         restart_guests=departure.guests is Guests.RESTART,
-        shut_down_guests=context.update_progress.shut_down_guests,
+        shut_down_guests=update_progress(context).shut_down_guests,
     )
-    checks, unpin = context.services.node_checks, context.update_progress.unpin_kernel
+    checks, unpin = context.services[NodeChecks], update_progress(context).unpin_kernel
     return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
 def _emptying(context: Context) -> list[Step]:
     """With the steps that undo it."""
-    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if context.update_progress.shut_down_guests else []
+    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if update_progress(context).shut_down_guests else []
     if context.departure is not None and context.departure.drain:
         found += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
     return found
@@ -48,7 +49,7 @@ def _emptying(context: Context) -> list[Step]:
 async def _expect(context: Context) -> str:
     """Proxmox VE supports a migration only from older packages to newer ones, so guests move first."""
     found = await packages.read_updates(context, refresh=False)
-    if not (found.packages and found.restart_expected and context.update_progress.may_restart):
+    if not (found.packages and found.restart_expected and update_progress(context).may_restart):
         return "its guests stay for the installation"
     packages.refuse_if_blocked(await _checks(context, found), f"{context.node} could not restart. ")
     await context.include(*(step.name for step in _emptying(context)))
@@ -59,14 +60,14 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     node = context.node
     await context.resolve(reboot.WAIT_FOR_BOOT.name)  # That was about an earlier attempt.
     found = await packages.read_updates(context, refresh=False)
-    cancelled = context.fleet.store.read(lambda db: rollouts.unverified(db, context.host_id))
+    cancelled = context.store.read(lambda db: rollouts.unverified(db, context.host_id))
     await _take_over_installation(context, cancelled)
-    is_wanted = found.restart_due or context.update_progress.unpin_kernel
+    is_wanted = found.restart_due or update_progress(context).unpin_kernel
     if not is_wanted and await _take_over_restart(context, cancelled):
         return "the cancelled attempt has restarted it"
     if not found.restart_due and not anyway:
         return "none is needed"
-    if not context.update_progress.may_restart:
+    if not update_progress(context).may_restart:
         message = f"{node} needs a restart, because {found.restart_due}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
         return message
@@ -78,7 +79,7 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
             raise ClusterFailed(f"provd does not restart {node}. {reasons}")
         message = f"the updates are installed, but {node} cannot restart. {reasons}"
         raise context.incomplete(Event.UPDATE_NOTE, message)
-    if context.update_progress.unpin_kernel:
+    if update_progress(context).unpin_kernel:
         found = found.unpinned
     await context.fleet.change(
         lambda change: pending.set_next_kernel(change.db, context.operation.id, found.next_kernel)
@@ -90,7 +91,7 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
 async def _take_over_installation(context: Context, cancelled: Sequence[pending.Progress]) -> None:
     """Compare with the state before the first attempt. The owner may have stopped guests since."""
     if first := next((one.before_apt for one in reversed(cancelled) if one.before_apt), None):
-        own = context.update_progress.before_apt
+        own = update_progress(context).before_apt
         before = evolve(first, guests=own.guests if own is not None else ())
         await context.fleet.change(lambda it: pending.set_before_apt(it.db, context.operation.id, before))
 
@@ -122,13 +123,13 @@ def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
         needed += [fencing.DISARM_HA, fencing.ARM_HA]
     if found.ceph:
         needed.append(prepare.HOLD_CEPH)
-        if not context.fleet.store.read(lambda db: maintenance.is_on(db, context.host_id)):
+        if not context.store.read(lambda db: maintenance.is_on(db, context.host_id)):
             needed += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
     return needed
 
 
 def _is_unverified(context: Context) -> bool:
-    progress = context.update_progress
+    progress = update_progress(context)
     is_changed = progress.before_restart is not None or (
         progress.before_apt is not None and not context.plans(reboot.RESTART_NODE.name)
     )
@@ -138,7 +139,7 @@ def _is_unverified(context: Context) -> bool:
 async def _undo_maintenance(context: Context) -> str | None:
     """HA must not move services to a member that may be broken."""
     undo = guests.START_MAINTENANCE.undo
-    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     was_refused = any(
         row.name == guests.END_MAINTENANCE.name and row.outcome is Outcome.FAILED for row in rows
     )

@@ -7,6 +7,7 @@ from typing import TypeVar
 import trio
 from attrs import evolve
 
+from provd.cluster.drain.restart import restart_of
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import OutsideFailed, Refused
@@ -19,7 +20,8 @@ from provd.domain.updates.observations import (
     with_packages,
 )
 from provd.domain.updates.results import NOT_RECORDED, Interruption, UpdateResult
-from provd.operations.context import Context, restart_of
+from provd.host_os.apt.run import update_progress
+from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.store import unfinished_steps
 from provd.store.updates import results
@@ -66,11 +68,11 @@ async def _guests(context: Context, *, answers: bool = True) -> list[Guest]:
 
 
 def _looks(context: Context) -> Observations | None:
-    return context.fleet.store.read(lambda db: results.observations_of(db, context.operation.id))
+    return context.store.read(lambda db: results.observations_of(db, context.operation.id))
 
 
 def _result(context: Context) -> UpdateResult:
-    return context.fleet.store.read(lambda db: results.of(db, context.operation.id))
+    return context.store.read(lambda db: results.of(db, context.operation.id))
 
 
 async def _put(context: Context, result: UpdateResult, looks: Observations | None) -> None:
@@ -81,7 +83,7 @@ async def _note_state(context: Context) -> str:
     if (first := await _look(context)) is None:
         return NOT_RECORDED
     guests = await _read(context, "guests", partial(_guests, context), READ_SECONDS)
-    away = context.fleet.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
+    away = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
     looks = Observations(
         node=context.node,
         run_name=context.run_name,
@@ -101,7 +103,7 @@ async def record_so_far(context: Context) -> None:
 
 
 def _awaited(context: Context, found: Observation | None) -> Awaited | None:
-    progress = context.update_progress
+    progress = update_progress(context)
     if (before := progress.before_restart) is not None:
         return Awaited.RESTART if found is None or found.boot_id == before.boot_id else None
     is_unseen = found is None or (found.is_busy and not context.has_done(INSTALL_UPDATES.name))

@@ -5,8 +5,10 @@ from functools import partial
 import trio
 from attrs import evolve
 
+from provd.cluster.drain.restart import restart_of
 from provd.cluster.guests.autostart import START_SECONDS
 from provd.cluster.join.join import wait_for_certificate
+from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.hosts import HostId
@@ -14,8 +16,9 @@ from provd.domain.operations import Kind, Outcome
 from provd.domain.text.wording import duration, listed
 from provd.domain.updates.packages import Running
 from provd.host_os.apt.checks import FINISH_PACKAGES
+from provd.host_os.apt.run import update_progress
 from provd.host_os.running_services import AUDIT_COMMAND, parse_running, parse_unfinished, running_command
-from provd.operations.context import Context, restart_of
+from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.store import operations, steps
 from provd.store.database import Db
@@ -81,7 +84,7 @@ def _has_update_failed(db: Db, host_id: HostId) -> bool:
 async def _require_finished_packages(context: Context) -> None:
     """Refuse to give guests to a node on which a failed update has left packages half installed."""
     is_return = context.operation.kind in (Kind.REPAIR, Kind.RETURN)
-    if not is_return or not context.fleet.store.read(lambda db: _has_update_failed(db, context.host_id)):
+    if not is_return or not context.store.read(lambda db: _has_update_failed(db, context.host_id)):
         return
     if unfinished := parse_unfinished(await context.ask(AUDIT_COMMAND)):
         message = f"dpkg has not finished {listed(unfinished)} on {context.node}, so its guests stay away."
@@ -90,7 +93,7 @@ async def _require_finished_packages(context: Context) -> None:
 
 async def _verify(context: Context) -> None:
     node, admin = context.node, context.services.admin
-    progress = context.update_progress
+    progress = update_progress(context)
     before, change = progress.before_restart, "the restart"
     if before is None:
         before, change = progress.before_apt, "the update"
@@ -120,7 +123,7 @@ async def _verify(context: Context) -> None:
         compare = partial(admin.compare_certificate, node, entry.address, None)
         await wait_for_certificate(node, compare, partial(context.report, Event.JOIN_CERTIFICATE))
     await context.report(Event.UPDATE_VERIFIED, f"{node} is online, and its services run")
-    await context.services.membership_lock.release(context.operation)
+    await context.services[MembershipLock].release(context.operation)
 
 
 VERIFY_NODE = Step(name="verify_member", title="Verify it as a node", do=_verify)

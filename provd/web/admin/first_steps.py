@@ -101,10 +101,10 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def first_steps_view(parts: Parts) -> FirstStepsView:
-    config, access = parts.config, parts.cluster_access
+    config, access = parts.config, parts.proxmox.access
     has_hosts = bool(parts.store.read_cached(hosts.everyone))
     done = {
-        FirstStep.NETWORK: parts.settings.wanted.network_confirmed,
+        FirstStep.NETWORK: parts.admin.settings.wanted.network_confirmed,
         FirstStep.CLUSTER: has_hosts if access.exists else access.created is not None,
         FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
         FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
@@ -150,7 +150,7 @@ def _waiting(
 ) -> Sequence[FirstStepView]:
     """Whoever registers a host without a cluster does not want to connect one."""
     creates = creates or bool(parts.store.read_cached(hosts.everyone))
-    skips = choice is Guide.OPEN and creates and not parts.cluster_access.exists
+    skips = choice is Guide.OPEN and creates and not parts.proxmox.access.exists
     return [one for one in shown if not one["done"] and not (skips and one["step"] is FirstStep.CLUSTER)]
 
 
@@ -186,11 +186,11 @@ def _is_in_use(db: Db) -> bool:
 
 def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     """For `add/add.html`. `creates`: the reader wants a new cluster."""
-    view, access = first_steps_view(parts), parts.cluster_access
+    view, access = first_steps_view(parts), parts.proxmox.access
     steps = _shown(view["steps"], view["guide"], complete=view["complete"])
     waiting = [one["step"] for one in _waiting(parts, steps, view["guide"], creates=creates)]
     installs = view["guide"] is Guide.OPEN
-    downloads = (job for job in parts.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
+    downloads = (job for job in parts.baremetal.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {
         "steps": steps,
         "installs": installs,
@@ -199,7 +199,7 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
         "has_cluster": access.exists,
         "has_access": access.credentials.has_own_access,
         "joins": access.exists or access.created is not None,
-        "network": {} if parts.config.network_confirmed else parts.settings.proposed_network(),
+        "network": {} if parts.config.network_confirmed else parts.admin.settings.proposed_network(),
         "download": max(downloads, key=lambda job: job.id, default=None),
         "server_type": default_server_type(parts.server_types),
         "inspected": _inspected(parts),

@@ -104,7 +104,7 @@ def readiness_check_view(check: Check) -> ReadinessCheckView:
 def network(parts: Parts) -> Check:
     if parts.config.network_confirmed:
         return interface(parts)
-    if parts.settings.wanted.network_confirmed:
+    if parts.admin.settings.wanted.network_confirmed:
         return warning("Network", f"It is confirmed, and waits for {what_runs(parts) or 'its start'}.")
     return review.unconfirmed_network()
 
@@ -116,8 +116,10 @@ def interface(parts: Parts) -> Check:
     address = lan_address(name, subnet)
     if isinstance(address, Check):
         return evolve(address, name="Network")
-    if parts.boot.trouble:
-        return blocked("Network", f"Network boot is off: {parts.boot.trouble}.", advice="provd keeps trying.")
+    if parts.baremetal.boot.trouble:
+        return blocked(
+            "Network", f"Network boot is off: {parts.baremetal.boot.trouble}.", advice="provd keeps trying."
+        )
     return ok("Network", f"provd answers {subnet} from {address.ip} on {name}.")
 
 
@@ -133,7 +135,7 @@ def ports(parts: Parts) -> Check:
 
 
 def loaders(parts: Parts) -> Check:
-    known = parts.boot.loaders
+    known = parts.baremetal.boot.loaders
     if not parts.config.pxe.enabled:
         return not_used("iPXE", "pxe.enabled is false.")
     if missing := known.missing():
@@ -148,13 +150,12 @@ def secure_boot(parts: Parts) -> Check:
     """Never a warning: many machines have it disabled."""
     if not parts.config.pxe.enabled:
         return not_used("Secure Boot", "pxe.enabled is false.")
-    if parts.boot.has_shim:
-        slow = parts.installer_access.live_system.problem
-        signers = parts.boot.loaders.by_name[SHIM].authorities
+    if parts.baremetal.boot.has_shim:
+        slow = parts.baremetal.installer_access.live_system.problem
+        signers = parts.baremetal.boot.loaders.by_name[SHIM].authorities
         verdict = "Can stay enabled" if signers else "Must be disabled on hosts without your own keys"
-        sentence = (
-            f"{verdict}: shim and GRUB are from {parts.boot.shim_source}. {describe_authorities(signers)}"
-        )
+        source = parts.baremetal.boot.shim_source
+        sentence = f"{verdict}: shim and GRUB are from {source}. {describe_authorities(signers)}"
         return ok("Secure Boot", f"{sentence} GRUB loads the installer slowly: {slow}." if slow else sentence)
     return ok(
         "Secure Boot",
@@ -170,18 +171,18 @@ def image(parts: Parts) -> Check:
     defaults = {one.product: one for one in parts.store.read(images.everything) if one.is_default}
     if missing := ", ".join(sorted(one.label for one in products - defaults.keys())):
         return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
-    files = parts.image_jobs.library.files
+    files = parts.baremetal.image_jobs.library.files
     if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
         return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
     return ok("Image", f"Rebuilds install {', '.join(sorted(one.name for one in defaults.values()))}.")
 
 
 def sealing_key(parts: Parts) -> Check:
-    return parts.store.read_cached(parts.sealed_values.check)
+    return parts.store.read_cached(parts.admin.sealed_values.check)
 
 
 def damaged_config_backups(parts: Parts) -> Check | None:
-    return parts.store.read_cached(parts.sealed_values.check_damage)
+    return parts.store.read_cached(parts.admin.sealed_values.check_damage)
 
 
 def server_types(parts: Parts) -> Check:
@@ -196,13 +197,13 @@ def server_types(parts: Parts) -> Check:
 
 
 def cluster(parts: Parts) -> Check:
-    node = parts.cluster_access.section.existing_node
+    node = parts.proxmox.access.section.existing_node
     if node is None:
         return not_used("Cluster", "proxmox.existing_node is not set.")
-    last = parts.cluster_monitor.last
+    last = parts.monitoring.cluster_monitor.last
     if last is not None and last.worst is not None:
         return evolve(last.worst, name="Cluster")
-    if parts.cluster_access.credentials.token is None and parts.passwords.configured is None:
+    if parts.proxmox.access.credentials.token is None and parts.proxmox.passwords.configured is None:
         return ok("Cluster", f"provd checks {node} before each rebuild. Connect the cluster to monitor it.")
     seen = last.survey.cluster if last is not None and last.survey is not None else None
     if seen is None:
@@ -222,24 +223,24 @@ def inventory(parts: Parts) -> Check:
 
 
 def notifications(parts: Parts) -> Check:
-    if not parts.notifier.targets:
+    if not parts.monitoring.notifier.targets:
         return not_used("Notifications", "notify is not set.")
-    failing = [one for one in parts.notifier.progress().values() if one.error]
+    failing = [one for one in parts.monitoring.notifier.progress().values() if one.error]
     if failing:
         sentence = f"{failing[0].target} cannot be notified: {failing[0].error}."
         return warning("Notifications", sentence, advice="provd retries. Send a test on the page Doctor.")
-    return ok("Notifications", f"provd notifies {', '.join(parts.notifier.targets)}.")
+    return ok("Notifications", f"provd notifies {', '.join(parts.monitoring.notifier.targets)}.")
 
 
 def credentials(parts: Parts) -> Check:
-    if not parts.cluster_access.exists:
+    if not parts.proxmox.access.exists:
         return not_used("Credentials", "there is no cluster.")
     known = [
         name
         for name, there in (
-            ("the root password", parts.passwords.configured is not None),
-            ("an API token", parts.cluster_access.credentials.token is not None),
-            ("an SSH key", parts.cluster_access.credentials.key is not None),
+            ("the root password", parts.proxmox.passwords.configured is not None),
+            ("an API token", parts.proxmox.access.credentials.token is not None),
+            ("an SSH key", parts.proxmox.access.credentials.key is not None),
         )
         if there
     ]
@@ -295,7 +296,7 @@ def disk(parts: Parts) -> Check:
 def clock(parts: Parts) -> Check:
     """Many small machines have no clock that runs without power."""
     newest = parts.store.read(lambda db: activity.latest(db, 1))
-    compared_at = parts.background_checks.clock_compared_at
+    compared_at = parts.admin.background_checks.clock_compared_at
     # The cluster knows better than the history, which a clock that was ahead may have written.
     is_compared = compared_at is not None and compared_at <= now()
     if not is_compared and newest and (behind := newest[0].at - now()) > CLOCK_TOLERANCE:
@@ -304,11 +305,11 @@ def clock(parts: Parts) -> Check:
             f"The clock is wrong: the history has entries from {duration(behind.total_seconds())} later.",
             advice=SET_CLOCK,
         )
-    return evolve(parts.background_checks.clock, name="Clock")
+    return evolve(parts.admin.background_checks.clock, name="Clock")
 
 
 def public_url(parts: Parts) -> Check:
-    return evolve(parts.background_checks.public_url, name="Public URL")
+    return evolve(parts.admin.background_checks.public_url, name="Public URL")
 
 
 def background_tasks(parts: Parts) -> Check | None:
@@ -334,7 +335,7 @@ def vital_jobs(parts: Parts) -> Check | None:
 
 
 def stored_settings(parts: Parts) -> Check | None:
-    if not (invalid := parts.settings.invalid):
+    if not (invalid := parts.admin.settings.invalid):
         return None
     return warning(
         "Settings",
@@ -345,7 +346,7 @@ def stored_settings(parts: Parts) -> Check | None:
 
 def authority(parts: Parts) -> Check | None:
     """A provd that is locked out or outdated starts no operation."""
-    return parts.recovery.check() if parts.fleet.authority.refusal else None
+    return parts.admin.self_backup.check() if parts.fleet.authority.refusal else None
 
 
 HEALTH: tuple[Callable[[Parts], Check | None], ...] = (

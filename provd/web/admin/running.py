@@ -22,14 +22,14 @@ def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
     for operation in parts.store.read(operations.active):
         if with_paused or not operation.paused:
             return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
-    if any(job.state is JobState.RUNNING for job in parts.image_jobs.everything()):
+    if any(job.state is JobState.RUNNING for job in parts.baremetal.image_jobs.everything()):
         return "the end of the job on the page Images"
-    if parts.cluster_connector.is_busy:
+    if parts.cluster.connector.is_busy:
         return "the change of the cluster access"
-    if parts.downloads.current():
+    if parts.baremetal.downloads.current():
         return "the end of a machine's download"
     try:
-        read_files(parts.settings.wanted, parts.settings.layers.environ)
+        read_files(parts.admin.settings.wanted, parts.admin.settings.layers.environ)
     except ConfigError as exc:  # It would stop the daemon.
         return f"a correction of {exc}"
     return ""

@@ -115,7 +115,7 @@ class Download(Copy):
 
 def blueprint(parts: Parts) -> Blueprint:
     routes = Blueprint("recovery", __name__)
-    recovery, copies = parts.recovery, parts.recovery.copies
+    recovery, copies = parts.admin.self_backup, parts.admin.self_backup.copies
 
     @routes.get("/api/recovery")
     @endpoint
@@ -226,7 +226,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def recovery_view(parts: Parts) -> RecoveryView:
-    copies, check = parts.recovery.copies, parts.recovery.check()
+    copies, check = parts.admin.self_backup.copies, parts.admin.self_backup.check()
     state = copies.state
     return {
         "on": copies.key is not None,
@@ -249,7 +249,7 @@ def recovery_view(parts: Parts) -> RecoveryView:
         "other_access": state.other_access,
         "recovered_at": timestamp(state.recovered_at) if state.recovered_at else None,
         "notes": state.notes,
-        "handover_owed": parts.recovery.handover.is_owed,
+        "handover_owed": parts.admin.self_backup.handover.is_owed,
         "needed_offline": NEEDED_OFFLINE,
     }
 

@@ -119,5 +119,5 @@ def status_view(parts: Parts) -> StatusView:
         "operations": [operation_view(one) for one in parts.store.read_cached(operations.active)],
         "renewal": renewal if renewal is not None and renewal["ended_at"] is None else None,
         "health": cluster_health_view(parts, concerns),
-        "forecast": summary_view(parts.forecasts.current()),
+        "forecast": summary_view(parts.recovery.forecasts.current()),
     }

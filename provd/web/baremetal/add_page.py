@@ -51,7 +51,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             blockers=blockers,
             causes=found,
             deaf=deaf,
-            doctor=parts.doctor,
+            doctor=parts.admin.doctor,
             subnet=parts.config.pxe.subnet,
             types=[server_type_view(one) for one in parts.server_types.current.values()],
             products=tuple(Product),

@@ -33,7 +33,7 @@ class Cause:
 def causes(parts: Parts) -> Sequence[Cause]:
     """From the settings and the doctor's last report. It sends nothing."""
     own = list(_of_settings(parts))
-    checks = parts.doctor.last.checks if parts.doctor.last else ()
+    checks = parts.admin.doctor.last.checks if parts.admin.doctor.last else ()
     found = most_urgent_first(one for one in checks if one.name in MEANINGS and one.result is not Result.OK)
     # The settings give the current state of the interface.
     return own + [_of_check(one) for one in found if one.name != "interface" or _is_detail(parts, one)]

@@ -65,7 +65,7 @@ class RenewableView(TypedDict):
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("cluster", __name__)
-    watch = parts.cluster_monitor
+    watch = parts.monitoring.cluster_monitor
 
     @routes.get("/api/cluster")
     @endpoint
@@ -77,7 +77,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def check_cluster() -> ClusterView:
         """Check the cluster now."""
-        await parts.node_watch.check_everything()
+        await parts.monitoring.node_watch.check_everything()
         return cluster_view(parts)
 
     @routes.post("/api/cluster/create")
@@ -89,9 +89,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> Accepted[NewClusterView] | CheckedHosts | Response:
         """Erase hosts, install them and create a cluster with them."""
         if not dry_run:
-            started = await parts.cluster_creator.start(body, g.actor)
+            started = await parts.provisioning.cluster_creator.start(body, g.actor)
             return Accepted({"operations": [operation_view(one) for one in started]})
-        found = await parts.cluster_creator.check(body)
+        found = await parts.provisioning.cluster_creator.check(body)
         return checked_hosts(found, whole_cluster=body.name, verb="create")
 
     @routes.delete("/api/cluster/create")
@@ -103,16 +103,16 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
         provd's API token and SSH key stay in the cluster. A connected cluster needs the role `admin`.
         """
-        if parts.cluster_access.is_connected and not g.visitor.role.includes(Role.ADMIN):
+        if parts.proxmox.access.is_connected and not g.visitor.role.includes(Role.ADMIN):
             abort(403, f"{g.actor} has the role {g.visitor.role}, but a connected cluster needs admin")
-        await parts.cluster_creator.forget(name, g.actor)
+        await parts.provisioning.cluster_creator.forget(name, g.actor)
         watch.last = None
 
     @routes.delete("/api/cluster/members/<name>")
     @endpoint
     async def forget_member(name: str) -> None:
         """Forget a node and its SSH host key, after someone reinstalled it without provd."""
-        await parts.cluster_connection.known.forget(name)
+        await parts.proxmox.connection.known.forget(name)
 
     def candidates(db: Db) -> list[HostView]:
         return [one.view(parts) for one in record_page(db, MOST_HOSTS)]
@@ -122,36 +122,36 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("cluster/cluster.html")
         return page.draw(
             cluster=cluster_view(parts),
-            configured=parts.cluster_access.exists,
+            configured=parts.proxmox.access.exists,
             planned=planned_view(parts),
-            created=created.name if (created := parts.cluster_access.created) and created.exists else "",
+            created=created.name if (created := parts.proxmox.access.created) and created.exists else "",
             renewal=rollout_view(parts),
             steps=parts.store.read_cached(current_steps),
             renewable=renewable_views(parts),
             checked=(),
             **servers_context(parts),
             **connection_context(parts),
-            hosts=[] if parts.cluster_access.exists else parts.store.read(candidates),
+            hosts=[] if parts.proxmox.access.exists else parts.store.read(candidates),
         )
 
     return routes
 
 
 def cluster_view(parts: Parts) -> ClusterView:
-    watch = parts.cluster_monitor
-    view = snapshot_view(watch.last, parts.cluster_connection.remembered())
+    watch = parts.monitoring.cluster_monitor
+    view = snapshot_view(watch.last, parts.proxmox.connection.remembered())
     closed = parts.store.read(maintenance.closed)  # HA does not know them while it has no services.
     for member in view["members"]:
         member["maintenance"] = member["name"].lower() in closed or member["maintenance"]
     return {
         **view,
-        "lock": lock_view(parts.membership_lock.holder()),
+        "lock": lock_view(parts.cluster.membership_lock.holder()),
         "busy": watch.busy,
     }
 
 
 def planned_view(parts: Parts) -> PlannedView | None:
-    planned = parts.cluster_access.created
+    planned = parts.proxmox.access.created
     if planned is None or planned.exists:
         return None
     first = parts.fleet.host(planned.first_host) if planned.first_host is not None else None
@@ -164,13 +164,13 @@ def planned_view(parts: Parts) -> PlannedView | None:
 
 def renewable_views(parts: Parts) -> list[RenewableView]:
     """The members of the cluster that are registered hosts."""
-    snapshot = parts.cluster_monitor.last
+    snapshot = parts.monitoring.cluster_monitor.last
     cluster = snapshot.survey.cluster if snapshot is not None and snapshot.survey is not None else None
     if cluster is None:
         return []
     known = [host for host in parts.store.read(hosts.everyone) if cluster.node(host.hostname) is not None]
     return [
-        {"id": host.id, "hostname": host.hostname, "protected": parts.protection.permanent(host)}
+        {"id": host.id, "hostname": host.hostname, "protected": parts.baremetal.protection.permanent(host)}
         for host in known
     ]
 

@@ -73,25 +73,25 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def read_node_fingerprint(body: AddressRequest) -> FingerprintView:
         """Read the fingerprint of a node's certificate, so that you can compare it before you connect."""
-        address, fingerprint = await parts.cluster_connector.find(body.address)
+        address, fingerprint = await parts.cluster.connector.find(body.address)
         found: FingerprintView = {"address": str(address), "fingerprint": fingerprint}
-        return {**found, "known": True} if parts.cluster_access.is_configured(fingerprint) else found
+        return {**found, "known": True} if parts.proxmox.access.is_configured(fingerprint) else found
 
     @routes.post("/connection")
     @endpoint
     async def connect_cluster(body: ConnectRequest) -> Created[ImportView]:
         """Give provd its own API token and SSH key in an existing cluster, and import the nodes."""
-        search = parts.recovery.search
-        async with parts.cluster_connector.log_in(body) as login:
+        search = parts.admin.self_backup.search
+        async with parts.cluster.connector.log_in(body) as login:
             await search.offer_without_quorum(login)
-            await parts.cluster_connector.connect(login, g.actor)
+            await parts.cluster.connector.connect(login, g.actor)
         skipped: Mapping[str, str] = {}
         problem = ""
         try:
-            skipped = await parts.node_importer.run(None, g.actor)
+            skipped = await parts.provisioning.node_importer.run(None, g.actor)
         except (ClusterFailed, Conflict) as exc:
             problem = str(exc)
-        await parts.node_watch.check_everything()
+        await parts.monitoring.node_watch.check_everything()
         with suppress(ClusterFailed):  # The page Cluster shows that no member responds.
             await search.look()
         return Created(import_view(parts, skipped, problem))
@@ -102,16 +102,16 @@ def blueprint(parts: Parts) -> Blueprint:
         *, force: Annotated[bool, "Also if provd cannot remove its token and key."] = False
     ) -> DisconnectedView:
         """Remove provd's API token and SSH key from the cluster, and forget it. Its nodes keep running."""
-        copies = parts.recovery.copies.remains()
-        left = await parts.cluster_connector.disconnect(g.actor, force=force)
-        parts.cluster_monitor.last = None
+        copies = parts.admin.self_backup.copies.remains()
+        left = await parts.cluster.connector.disconnect(g.actor, force=force)
+        parts.monitoring.cluster_monitor.last = None
         return {"left": [*left, *copies]}
 
     @routes.post("/import")
     @endpoint
     async def import_members(body: MembersRequest) -> ImportView:
         """Make the nodes of the cluster ready hosts. Nothing is changed on them."""
-        return import_view(parts, await parts.node_importer.run(body.server_type, g.actor))
+        return import_view(parts, await parts.provisioning.node_importer.run(body.server_type, g.actor))
 
     return routes
 
@@ -121,7 +121,7 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
         one.hostname: one.id for one in parts.store.read(hosts.everyone) if one.state is not State.REGISTERED
     }
     members = sorted(parts.store.read(node_machines.current), key=lambda one: one.name)
-    created = parts.cluster_access.created
+    created = parts.proxmox.access.created
     return {
         "cluster": next((one.cluster for one in members), created.name if created else ""),
         "members": [
@@ -129,21 +129,23 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
             for one in members
         ],
         "problem": problem,
-        "other_copies": parts.recovery.copies.state.other_copies,
-        "other_access": parts.recovery.copies.state.other_access,
+        "other_copies": parts.admin.self_backup.copies.state.other_copies,
+        "other_access": parts.admin.self_backup.copies.state.other_access,
     }
 
 
 def connection_context(parts: Parts) -> Mapping[str, object]:
     """For the templates `cluster/connect.html`, `import.html` and `disconnect.html`."""
     members = (
-        import_view(parts, parts.node_importer.skipped)["members"] if parts.cluster_access.exists else ()
+        import_view(parts, parts.provisioning.node_importer.skipped)["members"]
+        if parts.proxmox.access.exists
+        else ()
     )
     return {
         "missing_members": [one for one in members if one["host_id"] is None],
         "server_types": list(parts.server_types.current.values()),
         "default_server_type": default_server_type(parts.server_types),
-        "lacks_access": not parts.cluster_access.credentials.has_own_access,
+        "lacks_access": not parts.proxmox.access.credentials.has_own_access,
         "file_node": parts.config.proxmox.existing_node,
         "config_file": parts.config.source,
     }

@@ -63,7 +63,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def correct_server_guest(vmid: int, body: CorrectionRequest) -> ServerGuestList:
         """Say that a guest has a role, or does not have it."""
-        last = parts.cluster_monitor.last
+        last = parts.monitoring.cluster_monitor.last
         await corrections.correct(parts.fleet, last.survey if last is not None else None, vmid, body, g.actor)
         return servers_view(parts)
 
@@ -84,7 +84,7 @@ def servers_context(parts: Parts) -> Mapping[str, object]:
 
 
 def servers_view(parts: Parts) -> ServerGuestList:
-    record = parts.cluster_connection.servers
+    record = parts.proxmox.connection.servers
     return {
         "servers": [
             {

@@ -28,7 +28,7 @@ def blueprint(parts: Parts) -> Blueprint:
         "/api/hosts/<id:host_id>/lateness": fields.lateness,
         "/api/hosts/<id:host_id>/trail": lambda view: {
             **view,
-            "can_wake": parts.power.find_lan() is not None,
+            "can_wake": parts.baremetal.power.find_lan() is not None,
         },
     }
 
@@ -67,11 +67,11 @@ def blueprint(parts: Parts) -> Blueprint:
         Use `POST /api/hosts/{host_id}/power`.
         """
         host = parts.fleet.host(host_id)
-        if parts.power.find_lan() is None:
+        if parts.baremetal.power.find_lan() is None:
             raise Conflict(NO_LAN)
-        await parts.power.perform(host, WakeOnLan(), PowerAction.ON)
+        await parts.baremetal.power.perform(host, WakeOnLan(), PowerAction.ON)
         message = "sent a Wake-on-LAN packet"
-        await parts.power.note(host, f"{g.actor} {message}", event=Event.HOST_WAKE)
+        await parts.baremetal.power.note(host, f"{g.actor} {message}", event=Event.HOST_WAKE)
         return Accepted({"message": message})
 
     return api

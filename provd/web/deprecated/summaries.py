@@ -38,7 +38,7 @@ def host_standing(parts: Parts, host: Host) -> View:
         "blocked": {
             "busy": "",
             "rebuild": "",
-            "wake": "" if parts.power.find_lan() else NO_LAN,
+            "wake": "" if parts.baremetal.power.find_lan() else NO_LAN,
             **blocked(facts),
         },
         "installation": installation(plan),

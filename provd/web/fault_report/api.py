@@ -45,15 +45,15 @@ def blueprint(parts: Parts) -> Blueprint:
 
 async def _sources(parts: Parts) -> Sources:
     """The report is written in a thread, and the daemon's parts belong to the event loop."""
-    doctor, last = await parts.doctor.recent(), parts.cluster_monitor.last
+    doctor, last = await parts.admin.doctor.recent(), parts.monitoring.cluster_monitor.last
 
     def secrets(operation: Operation | None) -> list[Secret]:
         return trio.from_thread.run_sync(lambda: list(_in_memory(parts, operation)))
 
     daemon = Daemon(
         survey=last.survey if last is not None else None,
-        expected_hops=parts.trail.expected_hops,
-        contacts=lambda mac: trio.from_thread.run_sync(parts.trail.trail_of, mac),
+        expected_hops=parts.baremetal.trail.expected_hops,
+        contacts=lambda mac: trio.from_thread.run_sync(parts.baremetal.trail.trail_of, mac),
         secrets=secrets,
     )
     return Sources(
@@ -62,12 +62,12 @@ async def _sources(parts: Parts) -> Sources:
         doctor=doctor,
         daemon=daemon,
         seal=parts.seal,
-        credentials=credentials_dir(parts.settings.layers.environ),
+        credentials=credentials_dir(parts.admin.settings.layers.environ),
     )
 
 
 def _in_memory(parts: Parts, operation: Operation | None) -> Iterator[Secret]:
-    if operation is not None and (password := parts.passwords.of(operation.id)) is not None:
+    if operation is not None and (password := parts.proxmox.passwords.of(operation.id)) is not None:
         yield password
-    if (token := parts.cluster_access.credentials.token) is not None:
+    if (token := parts.proxmox.access.credentials.token) is not None:
         yield token.secret

@@ -52,7 +52,7 @@ class SavedSnapshotList(TypedDict):
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
     read = parts.store.read
     attempt = parts.fleet.background_jobs.record(SAVING, host.hostname)
-    paused = read(lambda db: parts.snapshots.obstacle(db, host))
+    paused = read(lambda db: parts.host_os.config_backups.obstacle(db, host))
     return {
         "snapshots": [
             {
@@ -68,10 +68,12 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
             }
             for one in read(lambda db: snapshots.history(db, host.id))
         ],
-        "archives": [one for one in sources_view(parts.saved_files, host)["sources"] if one["expires_at"]],
+        "archives": [
+            one for one in sources_view(parts.host_os.saved_files, host)["sources"] if one["expires_at"]
+        ],
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
         "error": attempt.error or None if attempt else None,
-        "paused": paused or (NO_KEY if parts.cluster_access.credentials.key is None else None),
+        "paused": paused or (NO_KEY if parts.proxmox.access.credentials.key is None else None),
         "regular": parts.config.proxmox.snapshots,
     }
 
@@ -89,7 +91,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
         """Save the settings of a running node now. They are stored if they differ from the last ones."""
-        await parts.snapshots.take(host_id)
+        await parts.host_os.config_backups.take(host_id)
         view = snapshots_view(parts, parts.fleet.host(host_id))
         if view["error"]:
             raise Conflict(f"the settings were not saved: {view['error']}")

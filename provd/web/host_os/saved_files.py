@@ -41,7 +41,7 @@ Source = Annotated[
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("saved_files", __name__)
     recent: dict[str, dict[str, object]] = {}
-    files = parts.saved_files
+    files = parts.host_os.saved_files
 
     @routes.get("/api/hosts/<id:host_id>/files/sources")
     @endpoint

@@ -10,11 +10,12 @@ from quart import Blueprint, Response, g
 
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
-from provd.domain.operations import Kind, Operation, OperationOptions
+from provd.domain.operations import Kind, Operation
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.provisioning.preflight.view import PreflightView, preflight_check_view, report_view
 from provd.provisioning.rebuild.start import RebuildRequest, options_of
+from provd.recovery.repair.options import ProfileOptions
 from provd.store import hosts, operations
 from provd.store.baremetal import hardware
 from provd.store.host_options import options_to_json
@@ -133,7 +134,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Nothing is stored. With these options, a rebuild restores the settings.
         """
-        present = await parts.old_system.present(parts.fleet.host(host_id))
+        present = await parts.host_os.system_reader.present(parts.fleet.host(host_id))
         return {"options": json.loads(options_to_json(present.options)), "problems": present.problems}
 
     @api.get("/hosts/<id:host_id>/lateness")
@@ -148,8 +149,8 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def register_host(body: HostDefinition) -> Created[HostView]:
         """Register a host."""
-        await parts.node_machines.refresh()
-        host = await parts.host_registry.register(body, g.actor)
+        await parts.proxmox.node_machines.refresh()
+        host = await parts.provisioning.registry.register(body, g.actor)
         return Created(one_host(parts, host), f"/api/hosts/{host.id}")
 
     @api.patch("/hosts/<id:host_id>")
@@ -159,19 +160,19 @@ def blueprint(parts: Parts) -> Blueprint:
 
         Boot options apply from the next network boot, the others from the next rebuild.
         """
-        return one_host(parts, await parts.host_registry.configure(host_id, body.options, g.actor))
+        return one_host(parts, await parts.provisioning.registry.configure(host_id, body.options, g.actor))
 
     @api.put("/hosts/<id:host_id>/protection")
     @endpoint
     async def protect_host(host_id: HostId, body: ProtectionRequest) -> HostView:
         """Protect a host from rebuilds and removal from the cluster."""
-        return one_host(parts, await parts.host_registry.protect(host_id, body.reason, g.actor))
+        return one_host(parts, await parts.provisioning.registry.protect(host_id, body.reason, g.actor))
 
     @api.delete("/hosts/<id:host_id>/protection")
     @endpoint
     async def unprotect_host(host_id: HostId) -> HostView:
         """Allow rebuilds again."""
-        return one_host(parts, await parts.host_registry.protect(host_id, "", g.actor))
+        return one_host(parts, await parts.provisioning.registry.protect(host_id, "", g.actor))
 
     @api.get("/machines")
     @endpoint
@@ -183,14 +184,14 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def accept_machine(host_id: HostId, body: MachineRequest) -> HostView:
         """Confirm that a machine is this host."""
-        host = await parts.host_registry.decide_machine(host_id, body.key, g.actor, accept=True)
+        host = await parts.provisioning.registry.decide_machine(host_id, body.key, g.actor, accept=True)
         return one_host(parts, host)
 
     @api.delete("/hosts/<id:host_id>/machine")
     @endpoint
     async def dismiss_machine(host_id: HostId, body: MachineRequest) -> HostView:
         """Dismiss a machine that is not this host."""
-        host = await parts.host_registry.decide_machine(host_id, body.key, g.actor, accept=False)
+        host = await parts.provisioning.registry.decide_machine(host_id, body.key, g.actor, accept=False)
         return one_host(parts, host)
 
     @api.delete("/hosts/<id:host_id>")
@@ -217,24 +218,26 @@ def blueprint(parts: Parts) -> Blueprint:
                 raise Invalid(f"must be the name of the host, {host.hostname}", "wipe")
             await check_password(parts, host_id, body.cluster_password)
             password, erases = body.cluster_password, wipe is not None
-            return _started(await parts.decommission_starter.start(host.id, password, g.actor, wipe=erases))
+            return _started(
+                await parts.provisioning.decommission_starter.start(host.id, password, g.actor, wipe=erases)
+            )
         if wipe is not None:
             raise Invalid(
                 "needs cluster=remove. To erase the disks of another host, start a disk erasure", "wipe"
             )
-        if cluster is None and await parts.decommission_starter.is_member(host):
+        if cluster is None and await parts.provisioning.decommission_starter.is_member(host):
             raise Conflict(
                 f"{host.hostname} is in the cluster: set cluster=remove to also remove it from the "
                 "cluster and the inventory, or cluster=keep to remove it from provd only"
             )
-        await parts.host_registry.remove(host.id, g.actor)
+        await parts.provisioning.registry.remove(host.id, g.actor)
         return None
 
     @api.post("/hosts/<id:host_id>/ready")
     @endpoint
     async def mark_host_ready(host_id: HostId) -> HostView:
         """Mark a host as ready, for example after you repaired or installed it yourself."""
-        return one_host(parts, await parts.ready_marker.mark(host_id, g.actor))
+        return one_host(parts, await parts.recovery.ready_marker.mark(host_id, g.actor))
 
     @api.post("/hosts/<id:host_id>/rejoin")
     @endpoint
@@ -243,7 +246,7 @@ def blueprint(parts: Parts) -> Blueprint:
         await check_password(parts, host_id, body.cluster_password)
         operation = await parts.operations.start(host_id, Kind.REJOIN, g.actor)
         if body.cluster_password is not None:
-            parts.passwords.give(operation.id, body.cluster_password)
+            parts.proxmox.passwords.give(operation.id, body.cluster_password)
         return _started(operation)
 
     @api.post("/hosts/<id:host_id>/apply-profile")
@@ -254,7 +257,7 @@ def blueprint(parts: Parts) -> Blueprint:
         only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
     ) -> Accepted[OperationView]:
         """Apply the profile of a running cluster node again. Changes only what differs."""
-        options = OperationOptions(only_repository=only_repository)
+        options = ProfileOptions(only_repository=only_repository)
         return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor, options))
 
     @api.post("/hosts/<id:host_id>/repair")
@@ -277,8 +280,8 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         await check_password(parts, host_id, body.cluster_password)
         if not dry_run:
-            return _started(await parts.rebuild_starter.start(host_id, body, g.actor))
-        report, facts = await parts.rebuild_starter.check(host_id, body)
+            return _started(await parts.provisioning.rebuild_starter.start(host_id, body, g.actor))
+        report, facts = await parts.provisioning.rebuild_starter.check(host_id, body)
         plan = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(body, report, facts))
         view = report_view(report, facts, [row.title for row in plan])
         if wants_fragment():
@@ -301,13 +304,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def ignore_sighting(mac: Mac) -> None:
         """Hide a discovered machine."""
-        await parts.host_registry.ignore(mac, True, g.actor)
+        await parts.provisioning.registry.ignore(mac, True, g.actor)
 
     @api.delete("/sightings/<mac>/ignore")
     @endpoint
     async def unignore_sighting(mac: Mac) -> None:
         """Show a hidden machine again."""
-        await parts.host_registry.ignore(mac, False, g.actor)
+        await parts.provisioning.registry.ignore(mac, False, g.actor)
 
     @api.get("/server-types")
     @endpoint

@@ -33,7 +33,7 @@ Inventory = Mapping[str, object]
 
 def blueprint(parts: Parts) -> Blueprint:
     api = Blueprint("declared_hosts", __name__, url_prefix="/api/hosts")
-    declared = DeclaredHosts(parts.host_registry, parts.fleet)
+    declared = DeclaredHosts(parts.provisioning.registry, parts.fleet)
 
     @api.get("/export")
     @endpoint

@@ -23,11 +23,11 @@ def blueprint(parts: Parts) -> Blueprint:
         editor = HostEditor(
             config=parts.config,
             server_types=parts.server_types,
-            access=parts.cluster_access,
+            access=parts.proxmox.access,
             fleet=parts.fleet,
         )
         if body.hostname is not None or body.mac is not None:
-            await parts.node_machines.refresh()
+            await parts.proxmox.node_machines.refresh()
         return one_host(parts, await editor.edit(host_id, body, g.actor))
 
     return routes

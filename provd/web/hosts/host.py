@@ -101,7 +101,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             note=summary.why or ("" if is_reason else note),
             late=late,
             system=system,
-            can_drain=parts.cluster_access.credentials.key is not None,
+            can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
             operations=[operation_view(one) for one in facts.past],
@@ -113,12 +113,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             inventory=inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
             if parts.config.infrastructure.base_url
             else "",
-            clustered=parts.cluster_access.exists,
-            can_apply_profile=parts.cluster_access.can_log_in(host),
+            clustered=parts.proxmox.access.exists,
+            can_apply_profile=parts.proxmox.access.can_log_in(host),
             trail=trail_view(
                 host,
-                parts.trail,
-                parts.boot.recorder,
+                parts.baremetal.trail,
+                parts.baremetal.boot.recorder,
                 read(lambda db: last_attempt(db, host.id)),
             ),
             discoveries=DISCOVERIES,
@@ -129,9 +129,11 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             certificates=certificates(parts, host.id),
             power_actions=power_actions(parts, host),
             power_drivers=POWER_DRIVERS,
-            tools=parts.image_jobs.library.tools.everything(),
-            boot_once=boot_once_view(boot) if (boot := parts.tool_starter.find(host.id)) else None,
-            loaders=sorted({*parts.boot.loaders.by_name, *filter(None, [host.options.loader])} - {GRUB}),
+            tools=parts.baremetal.image_jobs.library.tools.everything(),
+            boot_once=boot_once_view(boot) if (boot := parts.baremetal.tool_starter.find(host.id)) else None,
+            loaders=sorted(
+                {*parts.baremetal.boot.loaders.by_name, *filter(None, [host.options.loader])} - {GRUB}
+            ),
         )
 
     return routes
@@ -147,7 +149,7 @@ def as_shown(parts: Parts, host: Host) -> Host:
 
 def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
     """Only what its drivers can try."""
-    drivers = parts.power.drivers(host)
+    drivers = parts.baremetal.power.drivers(host)
     if all(isinstance(driver, WakeOnLan) for driver in drivers):
         return {PowerAction.ON: POWER_ACTIONS[PowerAction.ON]} if drivers else {}
     return POWER_ACTIONS
@@ -159,7 +161,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
         host=host,
         past=tuple(past),
         plan_problem=plan if isinstance(plan, str) else "",
-        protected=parts.protection.reason(host),
+        protected=parts.baremetal.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
         is_foreign_member=is_foreign_member(parts, host),
         has_joined=host.state is State.FAILED and parts.store.read(lambda db: has_joined(db, host.id)),
@@ -173,7 +175,7 @@ def plan_of(parts: Parts, host: Host) -> InstallPlan | str:
 
 def is_foreign_member(parts: Parts, host: Host) -> bool:
     """Whether it seems to be a running cluster member that provd has not installed."""
-    return host.state is State.REGISTERED and parts.cluster_monitor.has_online(host.hostname)
+    return host.state is State.REGISTERED and parts.monitoring.cluster_monitor.has_online(host.hostname)
 
 
 def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:
@@ -189,10 +191,10 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
         "pinned": parts.store.read(lambda db: config_backup.pinned(db, host.id)),
         "was_replaced": parts.store.read(lambda db: operations.last_kind(db, host.id)) is Kind.REPLACE,
         "needs_password": needs_password(parts, host),
-        "takes_password": parts.passwords.is_asked_for and parts.cluster_access.joins(host),
-        "must_confirm": parts.cluster_access.must_confirm(host)
+        "takes_password": parts.proxmox.passwords.is_asked_for and parts.proxmox.access.joins(host),
+        "must_confirm": parts.proxmox.access.must_confirm(host)
         and not parts.store.read(lambda db: identities.get(db, host.id)).confirmed,
-        "existing_node": parts.cluster_access.section.existing_node,
+        "existing_node": parts.proxmox.access.section.existing_node,
     }
 
 

@@ -57,12 +57,14 @@ class HostRecord:
         return _json(self.settled_view) if self.settled_view is not None else None
 
     def view(self, parts: Parts) -> HostView:
-        if parts.node_watch.unsaved is not None:
-            return _view(parts, evolve(self, node=parts.node_watch.reports().get(self.host.hostname)))
+        if parts.monitoring.node_watch.unsaved is not None:
+            return _view(
+                parts, evolve(self, node=parts.monitoring.node_watch.reports().get(self.host.hostname))
+            )
         return self.settled_view or _view(parts, self)
 
     def json(self, parts: Parts) -> bytes:
-        stored = self.settled_json if parts.node_watch.unsaved is None else None
+        stored = self.settled_json if parts.monitoring.node_watch.unsaved is None else None
         return stored or _json(self.view(parts))
 
 
@@ -102,7 +104,7 @@ def one_host(parts: Parts, host: Host) -> HostView:
 
 
 def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
-    allowed = parts.deadlines.seconds_allowed(host, host.state)
+    allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     if operation is None or operation.paused or allowed is None or question_of(parts, host) is not None:
         return ON_TIME
     if _asks_for_disks(parts, host):
@@ -113,17 +115,17 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
             state=host.state,
             since=host.state_since,
             now=now(),
-            usual=parts.usual_times.usual(host, operation),
+            usual=parts.provisioning.usual_times.usual(host, operation),
             allowed=allowed,
-            boot=parts.trail.boot_of(host.mac),
-            last=parts.trail.last_of(host.mac),
-            downloading=parts.downloads.is_reading(host.id),
+            boot=parts.baremetal.trail.boot_of(host.mac),
+            last=parts.baremetal.trail.last_of(host.mac),
+            downloading=parts.baremetal.downloads.is_reading(host.id),
             hears_dhcp=parts.config.pxe.enabled,
             own_images=not parts.config.proxmox.installer_url,
             left_alone=host.options.discovery is Discovery.OFF,
             public_url=parts.config.server.public_url,
             other_change=lock if lock is not None and lock.operation_id != operation.id else None,
-            cluster_trouble=parts.cluster_monitor.trouble,
+            cluster_trouble=parts.monitoring.cluster_monitor.trouble,
         )
     )
 
@@ -149,17 +151,21 @@ def delay_view(delay: Delay) -> DelayView:
 
 def needs_password(parts: Parts, host: Host) -> bool:
     """Whether each rebuild of the host needs the cluster's root password to be entered."""
-    return parts.cluster_access.joins(host) and parts.passwords.must_be_entered
+    return parts.proxmox.access.joins(host) and parts.proxmox.passwords.must_be_entered
 
 
 async def check_password(parts: Parts, host_id: HostId, password: Secret | None) -> None:
     """Every route that takes `cluster_password` calls this first, so `force` cannot cover a wrong one."""
-    await parts.cluster_connection.check_password(password, parts.fleet.host(host_id).hostname)
+    await parts.proxmox.connection.check_password(password, parts.fleet.host(host_id).hostname)
 
 
 def lacks_password(parts: Parts, host: Host, operation: Operation | None) -> bool:
     """Whether the operation waits, or will wait, for the cluster's root password."""
-    return operation is not None and needs_password(parts, host) and parts.passwords.of(operation.id) is None
+    return (
+        operation is not None
+        and needs_password(parts, host)
+        and parts.proxmox.passwords.of(operation.id) is None
+    )
 
 
 def _view(parts: Parts, record: HostRecord) -> HostView:
@@ -167,9 +173,9 @@ def _view(parts: Parts, record: HostRecord) -> HostView:
     return host_view(
         host,
         operation,
-        due=None if operation is not None and operation.paused else parts.deadlines.due(host),
+        due=None if operation is not None and operation.paused else parts.baremetal.deadlines.due(host),
         attention=attention_of(parts, host, operation),
-        usual=parts.usual_times.usual(host, operation),
+        usual=parts.provisioning.usual_times.usual(host, operation),
         builds=record.builds,
         node=record.node,
     )

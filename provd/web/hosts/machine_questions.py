@@ -37,7 +37,7 @@ class MachineView(TypedDict):
 def question_of(parts: Parts, host: Host) -> Question | None:
     identity = parts.store.read_cached(identities.undecided).get(host.id)
     return (
-        identity.question(host.state, must_confirm=parts.cluster_access.must_confirm(host))
+        identity.question(host.state, must_confirm=parts.proxmox.access.must_confirm(host))
         if identity is not None
         else None
     )
@@ -45,7 +45,7 @@ def question_of(parts: Parts, host: Host) -> Question | None:
 
 def questions(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]:
     """The machines that wait for a decision; `only` those of this host."""
-    found = parts.store.read(lambda db: list(identities.questions(db, parts.cluster_access.must_confirm)))
+    found = parts.store.read(lambda db: list(identities.questions(db, parts.proxmox.access.must_confirm)))
     return [
         {
             "host_id": host.id,

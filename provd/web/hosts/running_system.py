@@ -83,8 +83,8 @@ def blueprint(parts: Parts) -> Blueprint:
 def running_system(parts: Parts, host: Host) -> RunningSystem | None:
     if host.state not in SETTLED:
         return None
-    port = parts.cluster_access.section.api_port
-    snapshot = parts.cluster_monitor.last
+    port = parts.proxmox.access.section.api_port
+    snapshot = parts.monitoring.cluster_monitor.last
     survey = snapshot.survey if snapshot is not None else None
     node = survey.cluster.node(host.hostname) if survey is not None and survey.cluster is not None else None
     if survey is not None and node is not None:

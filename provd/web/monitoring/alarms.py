@@ -10,7 +10,7 @@ from provd.web.monitoring.health import alerts_of
 
 
 def connect_alarms(parts: Parts) -> None:
-    parts.notifier.standing = partial(_standing, parts)
+    parts.monitoring.notifier.standing = partial(_standing, parts)
     parts.fleet.background_jobs.add(heartbeat.scheduled_job(parts))
 
 
@@ -18,4 +18,4 @@ def _standing(parts: Parts) -> list[NewActivity]:
     concerns = []
     with contained(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
         concerns = alerts_of(parts)
-    return [*parts.node_watch.standing(), *parts.judge.standing(concerns)]
+    return [*parts.monitoring.node_watch.standing(), *parts.monitoring.alerting.standing(concerns)]

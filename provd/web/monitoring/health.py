@@ -108,14 +108,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
         It needs attention again only if it gets worse, or ends and begins again.
         """
-        await parts.judge.accept(body.id, _all_alerts(parts), g.actor)
+        await parts.monitoring.alerting.accept(body.id, _all_alerts(parts), g.actor)
         return cluster_health_view(parts, alerts_of(parts))
 
     @routes.post("/api/health/reopen")
     @endpoint
     async def reopen_concern(body: ConcernRequest) -> ClusterHealthView:
         """No longer accept a condition."""
-        await parts.judge.reopen(body.id, g.actor)
+        await parts.monitoring.alerting.reopen(body.id, g.actor)
         return cluster_health_view(parts, alerts_of(parts))
 
     return routes
@@ -125,21 +125,21 @@ def cluster_health_view(parts: Parts, found: Sequence[Alert]) -> ClusterHealthVi
     return {
         "attention": [alert_view(one) for one in found],
         "accepted": accepted_views(parts),
-        "nodes": [health_view(one) for one in parts.node_watch.reports().values()],
+        "nodes": [health_view(one) for one in parts.monitoring.node_watch.reports().values()],
     }
 
 
 def findings_of(parts: Parts) -> list[Finding]:
-    read, watch = parts.store.read_cached, parts.node_watch
+    read, watch = parts.store.read_cached, parts.monitoring.node_watch
     reports, last = watch.reports(), watch.monitor.last
-    is_compared = parts.background_checks.clock_compared_at is not None
+    is_compared = parts.admin.background_checks.clock_compared_at is not None
     return search(
         parts.fleet,
         lambda _: [alerts.outdated(watch.unsaved)] if watch.unsaved is not None else [],
         lambda _: alerts.of_nodes(reports.values()),
         lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
         lambda _: of_boot_disks(reports.values()),
-        lambda _: of_servers(parts.cluster_connection.servers),
+        lambda _: of_servers(parts.proxmox.connection.servers),
         lambda _: of_updates(reports.values()),
         lambda _: of_support(reports.values(), now()),
         lambda _: _of_hosts(parts),
@@ -149,7 +149,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_maintenance(reports.values(), now()),
         lambda _: _of_own_data(parts),
         lambda _: of_clock(readiness.clock(parts), is_compared=is_compared),
-        lambda _: of_copies(parts.recovery),
+        lambda _: of_copies(parts.admin.self_backup),
         lambda others: of_background_jobs(
             parts.fleet.background_jobs.standings(), read(hosts.everyone), others
         ),
@@ -158,12 +158,16 @@ def findings_of(parts: Parts) -> list[Finding]:
 
 def alerts_of(parts: Parts) -> list[Alert]:
     """Those that the owner has not accepted."""
-    return [one for one in _all_alerts(parts) if parts.judge.acceptance_of(one) is None]
+    return [one for one in _all_alerts(parts) if parts.monitoring.alerting.acceptance_of(one) is None]
 
 
 def accepted_views(parts: Parts) -> list[ConcernView]:
-    found = _all_alerts(parts) if parts.judge.has_accepted else ()
-    return [alert_view(one, accepted) for one in found if (accepted := parts.judge.acceptance_of(one))]
+    found = _all_alerts(parts) if parts.monitoring.alerting.has_accepted else ()
+    return [
+        alert_view(one, accepted)
+        for one in found
+        if (accepted := parts.monitoring.alerting.acceptance_of(one))
+    ]
 
 
 def _all_alerts(parts: Parts) -> list[Alert]:
@@ -233,7 +237,7 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
         "database_key": readiness.sealing_key(parts),
         "damaged_settings": readiness.damaged_config_backups(parts),
     }
-    if parts.node_watch.unsaved is None:
+    if parts.monitoring.node_watch.unsaved is None:
         checks["database"] = readiness.database(parts)
     else:
         yield Unseen(name="database")

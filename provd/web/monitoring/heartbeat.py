@@ -51,6 +51,6 @@ async def beat(parts: Parts, _subject: str = "") -> None:
 def _why_silent(parts: Parts) -> str:
     if blocked := [one.name for one in problems(parts, HEALTH) if one.result is Result.BLOCKED]:
         return f"it cannot work ({', '.join(blocked)})"
-    if parts.recovery.copies.lockout.is_locked_out:
+    if parts.admin.self_backup.copies.lockout.is_locked_out:
         return "the cluster refuses it"
-    return "no target gets its alarms" if parts.notifier.reaches_nobody else ""
+    return "no target gets its alarms" if parts.monitoring.notifier.reaches_nobody else ""

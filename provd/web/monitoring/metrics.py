@@ -86,7 +86,7 @@ def about_hosts(parts: Parts) -> Iterator[Metric]:
 
 
 def about_health(parts: Parts) -> Iterator[Metric]:
-    reports = parts.node_watch.reports().values()
+    reports = parts.monitoring.node_watch.reports().values()
     health = GaugeMetricFamily(
         "provd_node_health", "1 for the current health of each node, else 0.", labels=["node", "status"]
     )
@@ -114,7 +114,7 @@ def about_health(parts: Parts) -> Iterator[Metric]:
 
 
 def about_forecast(parts: Parts) -> Iterator[Metric]:
-    return forecast_metrics(parts.forecasts.current())
+    return forecast_metrics(parts.recovery.forecasts.current())
 
 
 def about_background_jobs(parts: Parts) -> Iterator[Metric]:
@@ -152,9 +152,9 @@ def about_operations(parts: Parts) -> Iterator[Metric]:
 
 
 def about_network_boot(parts: Parts) -> Iterator[Metric]:
-    boot = parts.boot
+    boot = parts.baremetal.boot
     for name, text, label, known, counter in (
-        ("image_sent_bytes", "Sent installer files.", "file", FILES, parts.downloads.sent),
+        ("image_sent_bytes", "Sent installer files.", "file", FILES, parts.baremetal.downloads.sent),
         ("dhcp_replies", "DHCP replies by type.", "type", ("offer", "ack"), boot.dhcp_replies),
         ("tftp_transfers", "TFTP transfers by outcome.", "outcome", Transfer, boot.tftp_transfers),
         ("tftp_sent_bytes", "Sent TFTP data.", "outcome", Transfer, boot.tftp_bytes),
@@ -165,13 +165,13 @@ def about_network_boot(parts: Parts) -> Iterator[Metric]:
 
 
 def about_notifications(parts: Parts) -> Iterator[Metric]:
-    progress = parts.notifier.progress()
+    progress = parts.monitoring.notifier.progress()
     yield family(
         GaugeMetricFamily,
         "provd_notifications_failing",
         "1 if the last notification to a target failed.",
         "target",
-        {name: name in progress and bool(progress[name].error) for name in parts.notifier.targets},
+        {name: name in progress and bool(progress[name].error) for name in parts.monitoring.notifier.targets},
     )
 
 

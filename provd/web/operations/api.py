@@ -69,9 +69,9 @@ def blueprint(parts: Parts) -> Blueprint:
         saved = read(lambda db: config_backup.taken_by(db, operation_id))
         if saved is None or not saved.has_archive:
             raise NotFound(f"operation {operation_id} saved no settings, or they were deleted since")
-        await parts.saved_files.verify(saved)
+        await parts.host_os.saved_files.verify(saved)
         name = f"{read(lambda db: operations.get(db, operation_id)).hostname}-{operation_id}.tar.gz"
-        return streamed(await parts.saved_files.tar(saved, gzip=True), "application/gzip", name)
+        return streamed(await parts.host_os.saved_files.tar(saved, gzip=True), "application/gzip", name)
 
     @api.get("/operations/<id:operation_id>/log.<any(txt,ndjson):form>")
     @endpoint
@@ -97,7 +97,7 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.active and operation.ending is Outcome.DONE:
             # This rebuild counts as done, but a renewal of the cluster must not start the next one.
-            await parts.rollouts.pause(f"{g.actor} cancelled operation {operation_id}")
+            await parts.updates.rollouts.pause(f"{g.actor} cancelled operation {operation_id}")
         return operation_view(await parts.operations.cancel(operation_id, g.actor))
 
     @api.post("/operations/<id:operation_id>/resume")
@@ -115,8 +115,8 @@ def blueprint(parts: Parts) -> Blueprint:
         operation = read(lambda db: operations.get(db, operation_id))
         if not operation.active:
             raise Conflict(f"operation {operation_id} has already ended")
-        await parts.cluster_connection.check_password(body.cluster_password, operation.hostname)
-        parts.passwords.give(operation_id, body.cluster_password)
+        await parts.proxmox.connection.check_password(body.cluster_password, operation.hostname)
+        parts.proxmox.passwords.give(operation_id, body.cluster_password)
 
     @api.get("/activity")
     @endpoint

@@ -59,7 +59,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             together=BLOCK,
             level=level if level in (Level.WARNING, Level.ERROR) else Level.INFO,
             asks_password=host is not None and needs_password(parts, host),
-            existing_node=parts.cluster_access.section.existing_node,
+            existing_node=parts.proxmox.access.section.existing_node,
         )
 
     @routes.get("/ops/<id:operation_id>/certificate")

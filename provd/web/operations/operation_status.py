@@ -5,6 +5,8 @@ from typing import Any, TypedDict
 
 from attrs import evolve
 
+from provd.baremetal.progress.failures import explain, with_erased
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Activity, Event
 from provd.domain.guests.guest_progress import GuestStage
 from provd.domain.health import Contact
@@ -13,8 +15,6 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
 from provd.host_os.restore import compare
-from provd.operations.progress.failures import explain, with_erased
-from provd.operations.progress.timeline import MILESTONES
 from provd.provisioning.rebuild.steps.join import cannot_be_added_again
 from provd.store import activity, hosts, operations
 from provd.store.baremetal import selftests, wipes
@@ -160,7 +160,11 @@ def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_l
 
 
 def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
-    report = parts.node_watch.reports().get(operation.hostname) if operation.kind is Kind.GUESTS else None
+    report = (
+        parts.monitoring.node_watch.reports().get(operation.hostname)
+        if operation.kind is Kind.GUESTS
+        else None
+    )
     return report is not None and report.reading.contact is Contact.OFFLINE
 
 

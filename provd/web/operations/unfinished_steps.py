@@ -38,7 +38,7 @@ def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
     found = parts.store.read(lambda db: leftovers.of(db, host.id))
     return {
         "leftovers": [{"step": one.step, "message": one.message} for one in found],
-        "cannot_repair": why_no_repair(parts.cluster_access, host, frozenset(one.step for one in found))
+        "cannot_repair": why_no_repair(parts.proxmox.access, host, frozenset(one.step for one in found))
         or None,
         "in_maintenance": in_maintenance,
     }

@@ -44,9 +44,9 @@ class Overview:
 
 
 def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequence[Alert]) -> Overview:
-    watch, monitor, at = parts.node_watch, parts.cluster_monitor, now()
+    watch, monitor, at = parts.monitoring.node_watch, parts.monitoring.cluster_monitor, now()
     survey = monitor.last.survey if monitor.last is not None else None
-    forecasts = parts.forecasts.current()
+    forecasts = parts.recovery.forecasts.current()
     gaps, outcomes = gaps_of(forecasts), worst_outcomes([it for one in forecasts for it in one.scenarios])
     at_risk = {vmid for vmid, one in outcomes.items() if one not in (Outcome.COMES_BACK, Outcome.EXPENDABLE)}
     at_risk.update(vmid for one in gaps if one.severity is Severity.OUTDATED for vmid in one.guests)
@@ -60,9 +60,9 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         at=at,
     )
     rows = rows_of(
-        concerns, parts.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
+        concerns, parts.recovery.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
     )
-    created = parts.cluster_access.created
+    created = parts.proxmox.access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
     if created is not None and not created.exists:
         state = Answer(Tone.BUSY, "The cluster waits for its first node")

@@ -124,7 +124,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_hosts() -> Response:
         if request.args.get("cluster") == "new":
             return Response("", 302, {"Location": "/add?cluster=new"})
-        parts.node_watch.guests.want()
+        parts.monitoring.node_watch.guests.want()
         choice = Choice.read(request.args, request.cookies.get("view", ""))
         if wants_fragment():
             # After an event, all open pages send a request at the same time.
@@ -139,9 +139,11 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("hosts/hosts.html")
         everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
-        renewal = rollout_view(parts) if (latest := parts.rollouts.latest) and latest.active else None
+        renewal = rollout_view(parts) if (latest := parts.updates.rollouts.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
-        reports = dict(sorted(parts.node_watch.reports().items(), key=lambda pair: natural(pair[0])))
+        reports = dict(
+            sorted(parts.monitoring.node_watch.reports().items(), key=lambda pair: natural(pair[0]))
+        )
         concerns = alerts_of(parts)
         overview = overview_of(parts, reports, concerns)
         outlines = [
@@ -186,8 +188,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
                 {*parts.server_types.current, *(host.server_type for host in everyone.values())} | named
             ),
             certificates=certificates(parts),
-            existing_node=parts.cluster_access.section.existing_node,
-            takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
+            existing_node=parts.proxmox.access.section.existing_node,
+            takes_password=parts.proxmox.access.exists and parts.proxmox.passwords.is_asked_for,
             concerns=concerns,
             accepted=accepted_views(parts),
         )
@@ -202,7 +204,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "erases": parts.sequencer.will_erase(operation),
-        "online": parts.cluster_monitor.has_online(host.hostname),
+        "online": parts.monitoring.cluster_monitor.has_online(host.hostname),
     }
 
 
@@ -237,7 +239,7 @@ def tiles(
         node = nodes.get(record.host.id)
         if record.host.id in queued:
             return _tile_macro(at)({**record.view(parts), "queued": True}, note, system, node)
-        if not at and record.settled_view is not None and parts.node_watch.unsaved is None:
+        if not at and record.settled_view is not None and parts.monitoring.node_watch.unsaved is None:
             return settled_tile(record, note, system, node)
         return _tile_macro(at)(record.view(parts), note, system, node)
 

@@ -89,7 +89,7 @@ def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Time
     start = _DAYS.start(at)
     ids = tuple(one.host.id for one in nodes if one.host is not None)
     past = parts.store.read_cached(operations.latest_of_each, MOST_OPERATIONS, ids)
-    spans = [one for one in parts.node_watch.history.after(start) if one.since <= at]
+    spans = [one for one in parts.monitoring.node_watch.history.after(start) if one.since <= at]
     begun = [one.started_at for own in past.values() for one in own] + [one.since for one in spans]
     scale = next((one for one in _SCALES if one.start(at) <= min(begun, default=at)), _DAYS)
 

@@ -92,13 +92,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def inspect_discovered_machine(mac: Mac, body: DiscoveredRequest) -> Accepted[OperationView]:
         """Register a discovered machine under a free name, and inspect it."""
-        return accepted(await parts.machine_adder.inspect_discovered(mac, body.server_type, g.actor))
+        return accepted(
+            await parts.provisioning.machine_adder.inspect_discovered(mac, body.server_type, g.actor)
+        )
 
     @routes.post("/api/hosts/<id:host_id>/inspect")
     @endpoint
     async def inspect_host(host_id: HostId) -> Accepted[OperationView]:
         """Let the machine boot the live system, which reports its hardware and disks. Nothing is erased."""
-        return accepted(await parts.machine_adder.inspect(host_id, g.actor))
+        return accepted(await parts.provisioning.machine_adder.inspect(host_id, g.actor))
 
     @routes.get("/api/hosts/<id:host_id>/inspection")
     @endpoint
@@ -121,13 +123,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
         if dry_run:
-            system, checks = await parts.machine_adder.check(host_id, body)
+            system, checks = await parts.provisioning.machine_adder.check(host_id, body)
             return {
                 "system": _system_view(system) if system is not None else None,
                 "checks": [preflight_check_view(one) for one in checks],
                 "untested": untested_parts(checks),
             }
-        return accepted(await parts.machine_adder.install(host_id, body, g.actor))
+        return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor))
 
     @routes.get("/hosts/<id:host_id>/add")
     async def show_page(host_id: HostId) -> Response:
@@ -137,17 +139,17 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         except NotFound as exc:
             return await pages.missing(exc)
         current = parts.store.read(lambda db: inspections.current(db, host_id))
-        created = parts.cluster_access.created
+        created = parts.proxmox.access.created
         return page.draw(
             host=host,
             operation=current[0] if current else None,
             inspection=inspection_view(parts, host, *current) if current else None,
             troubles=parts.store.read(lambda db: activity.troubles(db, current[0].id, 3)) if current else (),
             has_booted=bool(current and _has_booted(parts, host, current[0])),
-            has_power=bool(parts.power.drivers(host)),
+            has_power=bool(parts.baremetal.power.drivers(host)),
             untested=list(Untested),
-            joins=parts.cluster_access.joins(host),
-            can_create=not parts.cluster_access.exists
+            joins=parts.proxmox.access.joins(host),
+            can_create=not parts.proxmox.access.exists
             and created is None
             and not parts.server_types.is_standalone(host),
         )
@@ -156,13 +158,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
-    last = parts.trail.last_of(host.mac)
+    last = parts.baremetal.trail.last_of(host.mac)
     return last is not None and last.at > operation.started_at
 
 
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
-    configured = parts.machine_adder.configured_system(host)
-    proposal = parts.machine_adder.proposal(host, inspection)
+    configured = parts.provisioning.machine_adder.configured_system(host)
+    proposal = parts.provisioning.machine_adder.proposal(host, inspection)
     proposed = inspection.candidates(configured.count)
     return {
         "operation_id": operation.id,

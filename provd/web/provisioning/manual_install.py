@@ -66,11 +66,11 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("onto", __name__)
 
     def survey() -> Survey | None:
-        last = parts.cluster_monitor.last
+        last = parts.monitoring.cluster_monitor.last
         return last.survey if last is not None else None
 
     async def new_sheet() -> InstallerSheet:
-        return installer_sheet(await collect.for_new_node(parts.old_system, survey()))
+        return installer_sheet(await collect.for_new_node(parts.host_os.system_reader, survey()))
 
     @routes.get("/api/hosts/<id:host_id>/installer-sheet")
     @endpoint
@@ -81,7 +81,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> InstallerSheet | Response:
         """Show what to enter in the installer for this node, and which disks to leave alone."""
         host = parts.fleet.host(host_id)
-        sheet = installer_sheet(await collect.for_host(parts.old_system, survey(), host, snapshot))
+        sheet = installer_sheet(await collect.for_host(parts.host_os.system_reader, survey(), host, snapshot))
         return fragment("hosts/onto/sheet.html", sheet=sheet) if wants_fragment() else sheet
 
     @routes.get("/api/fresh-system/installer-sheet")
@@ -109,9 +109,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         A request that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            operation = await parts.system_adder.start(body, g.actor)
+            operation = await parts.provisioning.system_adder.start(body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
-        view = join_view(body, *await parts.system_adder.check(body))
+        view = join_view(body, *await parts.provisioning.system_adder.check(body))
         if not wants_fragment():
             return view
         types = list(parts.server_types.current)

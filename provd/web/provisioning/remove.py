@@ -95,7 +95,7 @@ def forgets(parts: Parts, host: Host) -> list[str]:
 def ends_replacement(parts: Parts, host: Host) -> bool:
     """A member that provd has not seen online may be dead."""
     has_snapshot = parts.store.read(lambda db: config_backup.latest(db, host.id)) is not None
-    return has_snapshot and not parts.cluster_monitor.has_online(host.hostname)
+    return has_snapshot and not parts.monitoring.cluster_monitor.has_online(host.hostname)
 
 
 async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
@@ -114,10 +114,14 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
     )
     if request.keep:
         busy = parts.store.read(lambda db: operations.busy(db, host))
-        return {**view, "problem": busy, "member": await parts.decommission_starter.is_member(host)}
+        return {
+            **view,
+            "problem": busy,
+            "member": await parts.provisioning.decommission_starter.is_member(host),
+        }
     try:
-        check_can_go(host, parts.protection)
-        options, survey = await parts.decommission_starter.check(
+        check_can_go(host, parts.baremetal.protection)
+        options, survey = await parts.provisioning.decommission_starter.check(
             host, request.cluster_password, wipe=request.wipe
         )
     except (Conflict, ClusterFailed) as exc:

@@ -70,7 +70,7 @@ class SelftestList(TypedDict):
 
 def blueprint(parts: Parts) -> Blueprint:
     api = Blueprint("selftests", __name__, url_prefix="/api")
-    read, starter = parts.store.read, parts.selftest_starter
+    read, starter = parts.store.read, parts.provisioning.selftest_starter
 
     @api.get("/selftests")
     @endpoint
@@ -103,7 +103,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def destroy_selftest_machine(operation_id: OperationId) -> SelftestView:
         """Destroy the machine that a failed test has kept."""
-        record = await parts.selftest_machines.destroy_now(operation_id)
+        record = await parts.provisioning.selftest_machines.destroy_now(operation_id)
         return read(lambda db: selftest_view(db, record))
 
     @api.before_app_request

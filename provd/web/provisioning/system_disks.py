@@ -68,7 +68,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def select_system_disks(operation_id: OperationId, body: DisksRequest) -> SystemDisksView:
         """Select the disks to install on, if the rebuild asks for them."""
-        await parts.installer_requests.disks.select(
+        await parts.provisioning.callbacks.installer_requests.disks.select(
             operation_id, body.hostname, body.disks, g.actor, body.erase_too, body.keep
         )
         return view(operation_id)

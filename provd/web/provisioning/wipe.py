@@ -113,7 +113,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def check_wipe(host_id: HostId) -> WipeChecksView | Response:
         """Check whether the disks of a host can be erased. Changes nothing."""
-        report, disks = await parts.wipe_starter.check(host_id)
+        report, disks = await parts.provisioning.wipe_starter.check(host_id)
         view: WipeChecksView = {
             "hostname": report.hostname,
             "message": report.message,
@@ -135,7 +135,7 @@ def blueprint(parts: Parts) -> Blueprint:
         wipe that is blocked gets status 409 with the blocking `checks`.
         """
         await check_password(parts, host_id, body.cluster_password)
-        operation = await parts.wipe_starter.start(host_id, body, g.actor)
+        operation = await parts.provisioning.wipe_starter.start(host_id, body, g.actor)
         return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
     @routes.post("/operations/<id:operation_id>/disks")
@@ -144,7 +144,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Select the disks to erase, if the machine has different ones than provd expected."""
         if body.erase_too or body.keep:
             raise Invalid("is only for the disks of a rebuild", "erase_too" if body.erase_too else "keep")
-        await parts.wipe_starter.select_disks(operation_id, body.hostname, body.disks, g.actor)
+        await parts.provisioning.wipe_starter.select_disks(operation_id, body.hostname, body.disks, g.actor)
         return certificate_of(parts, operation_id)
 
     @routes.get("/operations/<id:operation_id>/certificate")

@@ -51,7 +51,7 @@ class Cost:
 
 def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | None:
     """None: the node may well run, or a maintenance or an operation explains that it is away."""
-    reports = parts.node_watch.reports()
+    reports = parts.monitoring.node_watch.reports()
     report = reports.get(host.hostname)
     if report is None or not report.health.is_trouble or (running and running.kind is not Kind.GUESTS):
         return None
@@ -77,4 +77,6 @@ def cost_of(parts: Parts, host: Host) -> Cost | None:
 
 
 def _forecast(parts: Parts, host: Host) -> NodeForecast | None:
-    return next((one for one in parts.forecasts.current() if one.node.lower() == host.hostname), None)
+    return next(
+        (one for one in parts.recovery.forecasts.current() if one.node.lower() == host.hostname), None
+    )

@@ -5,13 +5,14 @@ from datetime import datetime
 
 from attrs import evolve, field, frozen
 
+from provd.cluster.dead_node.is_dead import OLD_SYSTEM
 from provd.domain.checks import Check
 from provd.domain.guests.last_guests import LastGuest
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, Source, Verdict, real_losses
 from provd.domain.text.wording import age, guest_label, listed
-from provd.recovery.replace.checks import OLD_SYSTEM, QUORUM
+from provd.recovery.replace.checks import QUORUM
 
 _KEEP = "Keep the old disk."
 

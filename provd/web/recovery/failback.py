@@ -7,14 +7,16 @@ from typing import Annotated, TypedDict
 from attrs import frozen
 from quart import Blueprint, Response, g
 
+from provd.cluster.rescued_guests.observe import HomeObservation, observe_home
+from provd.cluster.rescued_guests.record import save_observation
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Kind, OperationOptions
+from provd.domain.operations import Kind
 from provd.domain.recovery.failback import ReturnOrders, Spare
 from provd.domain.text.wording import guest_label, listed
-from provd.recovery.failback import record
-from provd.recovery.failback.collect import HomeObservation, observe_home
+from provd.recovery.failback import choices as record
 from provd.recovery.failback.operation import resolved
+from provd.recovery.failback.options import FailbackOptions
 from provd.recovery.failback.plan import PlannedFailback, Planner
 from provd.store import operations
 from provd.store.database import Db
@@ -70,7 +72,7 @@ class OldVolumes:
 
 def online_nodes(parts: Parts) -> set[str]:
     """At the last check of the cluster, in lower case."""
-    last = parts.cluster_monitor.last
+    last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None
     return {one.name.lower() for one in cluster.nodes if one.online} if cluster is not None else set()
 
@@ -86,7 +88,7 @@ def return_card(parts: Parts, host: Host) -> dict[str, object]:
 
 
 async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
-    read, admin = parts.store.read, parts.replace_starter.reader.old_system.admin
+    read, admin = parts.store.read, parts.recovery.replace_starter.reader.old_system.admin
     if host.id not in read(failback.hosts):
         return {"guests": [], "volumes": []}
 
@@ -96,7 +98,7 @@ async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
 
     def save(change: Change) -> None:
         require_idle(change.db)  # A return that has begun meanwhile renames volumes.
-        record.save_observation(change.db, host.id, look)
+        save_observation(change.db, host.id, look)
 
     guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
     try:
@@ -108,7 +110,7 @@ async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
             raise Conflict(f"{str(exc).removesuffix('.')}. {note}") from exc
         raise
     await parts.fleet.change(save)
-    planner = read(lambda db: record.planner_for(db, host.id, look, admin, parts.protection))
+    planner = read(lambda db: record.planner_for(db, host.id, look, admin, parts.baremetal.protection))
     names = {one.volume.name for one in read(lambda db: failback.spares(db, host.id))}
     old = read(lambda db: failback.old_volumes(db, host.id))
     return {
@@ -180,7 +182,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     ) -> Accepted[OperationView] | ReturnView | Response:
         """Return the rescued guests of a node, with what they had to leave. This can restart them."""
         if not dry_run:
-            options = OperationOptions(return_orders=body)
+            options = FailbackOptions(orders=body)
             operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         host = parts.fleet.host(host_id)

@@ -47,7 +47,7 @@ def blueprint(parts: Parts) -> Blueprint:
         names = {one.hostname for one in parts.store.read_cached(hosts.everyone)}
         if body.host and body.host.lower() not in names:
             _view(parts, body.host)  # A typo is refused before it wakes any disk.
-        await parts.forecasts.check()
+        await parts.recovery.forecasts.check()
         return _view(parts, body.host)
 
     @routes.put("/expendable/<id:vmid>")
@@ -73,9 +73,9 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _view(parts: Parts, host: str | None = None) -> RecoveryForecastView:
-    everyone = parts.forecasts.current()
+    everyone = parts.recovery.forecasts.current()
     found = [one for one in everyone if not host or one.node.lower() == host.lower()]
     if host and not found:
         known = listed([one.node for one in everyone], 20) or "none"
         raise NotFound(f"{host[:80]!r} is not a node of the cluster. provd knows {known}")
-    return forecast_view(found, parts.forecasts.marks())
+    return forecast_view(found, parts.recovery.forecasts.marks())

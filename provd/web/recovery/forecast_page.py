@@ -23,10 +23,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/recovery")
     async def recovery_page() -> Response:
         page = pages.open("recovery/recovery.html")
-        forecasts, recovered = parts.forecasts.current(), parts.recovery.copies.state.recovered_at
-        reports = parts.node_watch.reports()
+        forecasts, recovered = (
+            parts.recovery.forecasts.current(),
+            parts.admin.self_backup.copies.state.recovered_at,
+        )
+        reports = parts.monitoring.node_watch.reports()
         offline = {name for name, one in reports.items() if one.health.status is Status.OFFLINE}
-        gaps = parts.forecasts.gaps(forecasts)
+        gaps = parts.recovery.forecasts.gaps(forecasts)
         nodes = node_rows(forecasts, gaps)
         return page.draw(
             nodes=nodes,
@@ -40,7 +43,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             host_ids={one.hostname: one.id for one in parts.store.read(hosts.everyone)},
             recovery=recovery_view(parts),
             just_recovered=recovered is not None and now() - recovered < timedelta(days=1),
-            connected=parts.cluster_access.credentials.key is not None,
+            connected=parts.proxmox.access.credentials.key is not None,
         )
 
     return routes

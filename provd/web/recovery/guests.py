@@ -76,7 +76,7 @@ def _task_view(task: GuestTask) -> GuestTaskView:
 
 def is_offline_node(parts: Parts, host: Host) -> bool:
     """At the last check of the cluster."""
-    last = parts.cluster_monitor.last
+    last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None
     member = cluster.node(host.hostname) if cluster is not None else None
     return member is not None and not member.online
@@ -84,7 +84,7 @@ def is_offline_node(parts: Parts, host: Host) -> bool:
 
 def add_routes(api: Blueprint, parts: Parts) -> None:
     def tasks() -> TaskList:
-        return TaskList(parts.fleet, parts.replace_starter.reader.old_system)
+        return TaskList(parts.fleet, parts.recovery.replace_starter.reader.old_system)
 
     @api.get("/hosts/<id:host_id>/guests")
     @endpoint
@@ -105,7 +105,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @endpoint
     async def recover_guests(host_id: HostId, body: GuestOrders) -> Accepted[OperationView]:
         """Start guests on the list, restore them from their backups, or start them from their replicas."""
-        operation = await parts.rescues.order(host_id, body, g.actor)
+        operation = await parts.recovery.rescues.order(host_id, body, g.actor)
         return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
     @api.delete("/hosts/<id:host_id>/guests/<id:vmid>")

@@ -80,9 +80,9 @@ def blueprint(parts: Parts) -> Blueprint:
         blocking `checks`.
         """
         if not dry_run:
-            operation = await parts.move_starter.start(host_id, body, g.actor)
+            operation = await parts.recovery.move_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
-        report, facts = await parts.move_starter.check(host_id, body)
+        report, facts = await parts.recovery.move_starter.check(host_id, body)
         view: MoveCheckView = {
             "host_id": host_id,
             "hostname": report.hostname,
@@ -103,7 +103,7 @@ def blueprint(parts: Parts) -> Blueprint:
         host = parts.fleet.host(host_id)
         if not (view := move_view(parts, host))["can_go_back"]:
             raise Conflict(" ".join(view["next_steps"]) or f"no move of {host.hostname} is prepared")
-        operation = await parts.update_starter.end_maintenance(host_id, g.actor)
+        operation = await parts.updates.update_starter.end_maintenance(host_id, g.actor)
         return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
     return api

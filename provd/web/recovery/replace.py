@@ -204,9 +204,9 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         await check_password(parts, host_id, body.cluster_password)
         if not dry_run:
-            operation = await parts.replace_starter.start(host_id, body, g.actor)
+            operation = await parts.recovery.replace_starter.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
-        report, facts = await parts.replace_starter.check(host_id, body)
+        report, facts = await parts.recovery.replace_starter.check(host_id, body)
         view = replacement_view(parts, report, facts)
         if not wants_fragment():
             return view
@@ -221,7 +221,7 @@ def blueprint(parts: Parts) -> Blueprint:
             server_types=list(parts.server_types.current),
             server_type=facts.newcomer.host.server_type,
             needs_password=needs_password(parts, facts.host),
-            existing_node=parts.cluster_access.section.existing_node,
+            existing_node=parts.proxmox.access.section.existing_node,
         )
 
     guest_tasks.add_routes(api, parts)

@@ -180,7 +180,7 @@ def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
 
 def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
     """For the page of the dead node."""
-    report, blocking = parts.node_watch.reports().get(plan.node.lower()), obstacles(plan)
+    report, blocking = parts.monitoring.node_watch.reports().get(plan.node.lower()), obstacles(plan)
     has_choices = any(
         one.target or one.needs_overcommit or (one.stays_behind and one.backups) for one in plan.guests
     )
@@ -205,9 +205,9 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
         send its `confirmation`. A rescue that is blocked, or has nothing to do, gets status 409.
         """
         if not dry_run:
-            operation, _ = await parts.rescues.start(host_id, body, g.actor)
+            operation, _ = await parts.recovery.rescues.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
-        plan = await parts.rescues.plan(host_id, body)
+        plan = await parts.recovery.rescues.plan(host_id, body)
         if request.headers.get("X-Fragment") == "rows":
             return _as_rows(parts, plan)
         view = rescue_view(plan)

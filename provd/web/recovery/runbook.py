@@ -32,15 +32,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 async def _facts(parts: Parts) -> ClusterFacts:
-    last = parts.cluster_monitor.last
+    last = parts.monitoring.cluster_monitor.last
     survey = last.survey if last is not None else None
     cluster = survey.cluster if survey is not None else None
     known = {one.hostname: one for one in parts.store.read(hosts.everyone)}
-    addresses = {one.name.lower(): one.address for one in parts.cluster_connection.remembered()}
+    addresses = {one.name.lower(): one.address for one in parts.proxmox.connection.remembered()}
     nodes = []
-    for forecast in parts.forecasts.current():
+    for forecast in parts.recovery.forecasts.current():
         host = known.get(forecast.node.lower())
-        found = await for_host(parts.old_system, survey, host, None) if host is not None else None
+        found = await for_host(parts.host_os.system_reader, survey, host, None) if host is not None else None
         # The facts for a new node have the address of another one.
         installer = found if found and not found.is_new else SheetFacts(has_settings=False)
         nodes.append(NodeFacts(forecast, installer, addresses.get(forecast.node.lower(), "")))
@@ -51,7 +51,7 @@ async def _facts(parts: Parts) -> ClusterFacts:
         ssh_port=parts.config.ssh.port,
         nodes=nodes,
         size=max(len(nodes), len(addresses)),
-        servers=parts.cluster_connection.servers.all,
+        servers=parts.proxmox.connection.servers.all,
         homes={one.vmid: one.node for one in parts.store.read_cached(known_guests.everyone)},
-        copies=[one for one in parts.recovery.copies.places if one.taken_at is not None],
+        copies=[one for one in parts.admin.self_backup.copies.places if one.taken_at is not None],
     )

@@ -54,7 +54,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
         The values are those of provisioning.yaml and server-types.yaml. A key that a file sets is refused.
         """
-        await parts.settings.change(body.settings, by=g.actor)
+        await parts.admin.settings.change(body.settings, by=g.actor)
         return settings_view(parts)
 
     @api.post("/network")
@@ -69,14 +69,14 @@ def blueprint(parts: Parts) -> Blueprint:
             "pxe.subnet": body.subnet,
             keys.PUBLIC_URL: body.public_url,
         }
-        await parts.settings.confirm_network(chosen, by=g.actor)
+        await parts.admin.settings.confirm_network(chosen, by=g.actor)
         return settings_view(parts)
 
     @api.put("/root-password")
     @endpoint
     async def set_root_password(body: RootPasswordRequest) -> None:
         """Set the root password of new hosts. provd stores only its hash."""
-        await parts.settings.set_root_password(body.password, by=g.actor)
+        await parts.admin.settings.set_root_password(body.password, by=g.actor)
 
     @api.get("/export")
     @endpoint
@@ -84,7 +84,9 @@ def blueprint(parts: Parts) -> Blueprint:
         *, file: ConfigFile = ConfigFile.PROVISIONING
     ) -> Annotated[Response, Media("text/plain")]:
         """Download the stored settings as a configuration file, without secrets."""
-        response = Response(export(parts.settings.stored, file), content_type="text/plain; charset=utf-8")
+        response = Response(
+            export(parts.admin.settings.stored, file), content_type="text/plain; charset=utf-8"
+        )
         response.headers["Content-Disposition"] = f'attachment; filename="{file}"'
         return response
 

@@ -41,17 +41,17 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         by_key = {one["key"]: one for one in view["settings"]}
         checks = (
             review.example_values(parts.config, parts.server_types),
-            parts.store.read_cached(parts.sealed_values.check),
+            parts.store.read_cached(parts.admin.sealed_values.check),
         )
         return page.draw(
             view=view,
             settings=by_key,
             types=keys.named(by_key, keys.SERVER_TYPES),
             targets=keys.named(by_key, keys.NOTIFY),
-            deliveries={one["name"]: one for one in targets_view(parts.notifier)},
+            deliveries={one["name"]: one for one in targets_view(parts.monitoring.notifier)},
             beat=parts.fleet.background_jobs.record(HEARTBEAT),
             checks=[check_view(check) for check in checks if check.result is not Result.OK],
-            member=parts.cluster_access.section.existing_node,
+            member=parts.proxmox.access.section.existing_node,
             state_dir=parts.config.paths.state_dir,
             choices=CHOICES,
             products=[(product.value, product.label) for product in Product],

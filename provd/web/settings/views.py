@@ -44,7 +44,7 @@ class SettingsView(TypedDict):
 
 
 def settings_view(parts: Parts) -> SettingsView:
-    settings, config = parts.settings, parts.settings.wanted
+    settings, config = parts.admin.settings, parts.admin.settings.wanted
     names = [
         *keys.KEYS,
         *(f"{keys.SERVER_TYPES}.{key}" for key in parts.server_types.current),
@@ -70,11 +70,11 @@ def settings_view(parts: Parts) -> SettingsView:
 
 
 def setting_view(parts: Parts, key: str) -> SettingView:
-    file, stored = parts.settings.file_of(key), parts.settings.stored
+    file, stored = parts.admin.settings.file_of(key), parts.admin.settings.stored
     if keys.is_named(key):
         value = _summary(parts, key) if file else masked(key, stored[key])
     else:
-        value = show_value(None, None, reduce(getattr, keys.path_of(key), parts.settings.wanted))
+        value = show_value(None, None, reduce(getattr, keys.path_of(key), parts.admin.settings.wanted))
     source: Literal["file", "stored", "default"] = (
         "file" if file else "stored" if key in stored else "default"
     )

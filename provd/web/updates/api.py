@@ -107,7 +107,7 @@ class MemberCheckList(TypedDict):
 
 def blueprint(parts: Parts) -> Blueprint:
     api = Blueprint("updates", __name__, url_prefix="/api")
-    starter, pending = parts.update_starter, parts.pending_updates
+    starter, pending = parts.updates.update_starter, parts.updates.pending
 
     def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
         return [check_view(parts, one, kind) for one in reports]
@@ -116,7 +116,7 @@ def blueprint(parts: Parts) -> Blueprint:
         return _page(found := views([report], kind), kind) or found[0]
 
     async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
-        found = views((report for report, _ in await parts.rollouts.check(body, kind)), kind)
+        found = views((report for report, _ in await parts.updates.rollouts.check(body, kind)), kind)
         return _page(found, kind) or {"hosts": found}
 
     @api.get("/hosts/<id:host_id>/updates")
@@ -135,7 +135,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def check_updates() -> PendingList:
         """Let all registered nodes download their package lists now. Installs nothing."""
-        await parts.cluster_connection.member()  # This finds the members.
+        await parts.proxmox.connection.member()  # This finds the members.
         await pending.ask_all(pending.members())
         return {"hosts": pending_views(parts)}
 
@@ -160,7 +160,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Update nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.UPDATE)
-        await parts.rollouts.start(body, g.actor, Kind.UPDATE)
+        await parts.updates.rollouts.start(body, g.actor, Kind.UPDATE)
         return Accepted({"renewal": rollout_view(parts)})
 
     @api.post("/hosts/<id:host_id>/restart")
@@ -173,8 +173,8 @@ def blueprint(parts: Parts) -> Blueprint:
         A restart that is blocked gets status 409 with the blocking `checks`.
         """
         if not dry_run:
-            return _started(await parts.restart_starter.start_node(host_id, g.actor, body))
-        report, _ = await parts.restart_starter.check_node(host_id, body)
+            return _started(await parts.updates.restart_starter.start_node(host_id, g.actor, body))
+        report, _ = await parts.updates.restart_starter.check_node(host_id, body)
         return checked(report, Kind.RESTART)
 
     @api.post("/cluster/restart")
@@ -185,7 +185,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """Restart nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.RESTART)
-        await parts.rollouts.start(body, g.actor, Kind.RESTART)
+        await parts.updates.rollouts.start(body, g.actor, Kind.RESTART)
         return Accepted({"renewal": rollout_view(parts)})
 
     @api.post("/hosts/<id:host_id>/maintenance")
@@ -254,18 +254,18 @@ def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = 
 
 
 def pending_views(parts: Parts) -> list[PendingView]:
-    return [pending_view(parts, host) for host in parts.pending_updates.members()]
+    return [pending_view(parts, host) for host in parts.updates.pending.members()]
 
 
 def member_view(parts: Parts, host: Host) -> PendingView | None:
     """None: the host is no member, or provd has no SSH key for it."""
-    names = {one.name.lower() for one in parts.cluster_connection.remembered()}
-    can_ask = parts.cluster_access.credentials.key is not None and host.hostname.lower() in names
+    names = {one.name.lower() for one in parts.proxmox.connection.remembered()}
+    can_ask = parts.proxmox.access.credentials.key is not None and host.hostname.lower() in names
     return pending_view(parts, host) if can_ask else None
 
 
 def pending_view(parts: Parts, host: Host) -> PendingView:
-    last = parts.pending_updates.last(host)
+    last = parts.updates.pending.last(host)
     view: PendingView = {
         "host_id": host.id,
         "hostname": host.hostname,

@@ -27,7 +27,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/updates")
     async def updates_page() -> Response:
         page = pages.open("updates/updates.html")
-        has_access = parts.cluster_access.exists and parts.cluster_access.credentials.key is not None
+        has_access = parts.proxmox.access.exists and parts.proxmox.access.credentials.key is not None
         nodes = _nodes(parts) if has_access else []
         pending, steps = pending_of(nodes, read(failed_kernels), now()), read(current_steps)
         hosts = [one.host for one in nodes if one.host is not None]
@@ -36,9 +36,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         # Guests move during an operation, so a plan would be out of date at once.
         is_busy = rolls or any(host.id in steps for host in hosts)
         wanted = [] if is_busy else [host.id for host in pending.restarting]
-        plans = parts.restart_previews.want(wanted, _situation(nodes))
+        plans = parts.updates.restart_previews.want(wanted, _situation(nodes))
         return page.knowing({"/updates": pending.updatable}).draw(
-            configured=parts.cluster_access.exists,
+            configured=parts.proxmox.access.exists,
             has_access=has_access,
             hosts=hosts,
             pending=pending,
@@ -59,14 +59,14 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 def _nodes(parts: Parts) -> list[NodeReport]:
     """All that the cluster listed last time, also if the watch has not seen them yet."""
     known = parts.store.read_cached(reports)
-    hosts = {host.hostname: host for host in parts.pending_updates.members()}
+    hosts = {host.hostname: host for host in parts.updates.pending.members()}
 
     def unwatched(name: str) -> NodeReport:
         host, health = hosts.get(name), Health(status=Status.UNKNOWN, message="")
-        last = parts.pending_updates.last(host) if host is not None else None
+        last = parts.updates.pending.last(host) if host is not None else None
         return NodeReport(name=name, host=host, reading=Reading(), health=health, updates=last)
 
-    names = {one.name.lower() for one in parts.cluster_connection.known.listed_last()}
+    names = {one.name.lower() for one in parts.proxmox.connection.known.listed_last()}
     names |= {name for name, one in known.items() if one.reading.contact is not Contact.UNLISTED}
     return [known.get(name) or unwatched(name) for name in sorted(names, key=natural)]
 

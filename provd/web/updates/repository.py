@@ -11,6 +11,6 @@ def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]
     """A profile with a subscription key cannot have the free repository."""
     names = {name for one in unchecked if one.lacks_repository for name in one.names}
     for host in (one for one in hosts if one.hostname in names):
-        profile = parts.old_system.profiles.of(host)
-        if parts.cluster_access.can_log_in(host) and not profile.subscription_key:
+        profile = parts.host_os.system_reader.profiles.of(host)
+        if parts.proxmox.access.can_log_in(host) and not profile.subscription_key:
             yield host

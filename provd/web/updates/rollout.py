@@ -59,7 +59,7 @@ class RenewalStatus(TypedDict):
 
 def blueprint(parts: Parts) -> Blueprint:
     routes = Blueprint("renewal", __name__, url_prefix="/api/cluster/renewal")
-    rollout_runner = parts.rollouts
+    rollout_runner = parts.updates.rollouts
 
     @routes.get("")
     @endpoint
@@ -119,12 +119,15 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def rollout_view(parts: Parts) -> RenewalView | None:
-    renewal = parts.rollouts.latest
+    renewal = parts.updates.rollouts.latest
     if renewal is None:
         return None
     end = None
     if renewal.active and not renewal.paused and renewal.kind is Kind.REBUILD:
-        usual = [parts.usual_times.rebuild_seconds(parts.fleet.host(one.host_id)) for one in renewal.waiting]
+        usual = [
+            parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(one.host_id))
+            for one in renewal.waiting
+        ]
         left = remaining_seconds(parts, renewal.current)
         known = [seconds for seconds in usual if seconds is not None]
         if left is not None and len(known) == len(usual):
@@ -143,7 +146,7 @@ def rollout_view(parts: Parts) -> RenewalView | None:
         "restore": renewal.restore,
         "accept_untested": renewal.accept_untested,
         "paused": renewal.paused or None,
-        "waiting": (renewal.active and not renewal.paused and parts.rollouts.wait.reason) or None,
+        "waiting": (renewal.active and not renewal.paused and parts.updates.rollouts.wait.reason) or None,
         "hosts": [rollout_node_view(turn) for turn in renewal.turns],
     }
 
@@ -152,7 +155,7 @@ def remaining_seconds(parts: Parts, current: RolloutNode | None) -> float | None
     """Of the current rebuild. None: unknown."""
     if current is None or current.operation is None:
         return 0.0
-    usual = parts.usual_times.rebuild_seconds(parts.fleet.host(current.host_id))
+    usual = parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(current.host_id))
     return max(0.0, usual - (now() - current.operation.started_at).total_seconds()) if usual else None
 
 

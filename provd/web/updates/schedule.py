@@ -64,7 +64,7 @@ class ScheduleStatus(TypedDict):
 
 def blueprint(parts: Parts) -> Blueprint:
     routes = Blueprint("schedule", __name__, url_prefix="/api/cluster/update/schedule")
-    scheduler = parts.update_scheduler
+    scheduler = parts.updates.scheduler
 
     @routes.get("")
     @endpoint
@@ -76,7 +76,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def set_update_schedule(body: Schedule) -> ScheduleStatus:
         """Update the cluster in a weekly or monthly window, beginning with the next one that opens."""
-        if not parts.cluster_access.exists:
+        if not parts.proxmox.access.exists:
             raise Conflict("there is no cluster to update: connect or create one first")
         await scheduler.save(body, g.actor)
         return schedule_status(parts)
@@ -99,7 +99,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def schedule_status(parts: Parts) -> ScheduleStatus:
     def read(db: Db) -> ScheduleStatus:
-        zone = parts.update_scheduler.zone_name(db)
+        zone = parts.updates.scheduler.zone_name(db)
         status: ScheduleStatus = {
             "schedule": None,
             "summary": "Off.",
@@ -112,7 +112,7 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
         if (last := stored.last_run(db)) is not None:
             message = f"{capitalized(last.message).rstrip('.')}."
             status["last_run"] = {"at": rfc3339(last.at), "result": last.result, "message": message}
-        if (upcoming := parts.update_scheduler.upcoming(db)) is None:
+        if (upcoming := parts.updates.scheduler.upcoming(db)) is None:
             return status
         schedule, opening = upcoming
         status["summary"] = f"{capitalized(str(schedule))}: {schedule.options}."

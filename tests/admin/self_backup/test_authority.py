@@ -7,7 +7,21 @@ import pytest
 import trio
 
 from example_config import example_config
-from operations.resume.test_old_database import (
+from provd.admin.self_backup import lockout
+from provd.admin.self_backup.authority import CheckedAuthority
+from provd.admin.self_backup.file_format import file_name
+from provd.admin.self_backup.lockout import Lockout, Verdict
+from provd.admin.self_backup.write import Copies
+from provd.domain.baremetal.power import PowerAction, PowerFailed, WakeOnLan
+from provd.domain.errors import ClusterFailed, MachineRefused, Superseded
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
+from provd.operations import copy_first
+from provd.store.admin.authority import Authority
+from provd.store.database import now
+from provd.updates.rollout import RenewalRequest
+from provd.wiring import open_parts
+from provisioning.resume.test_old_database import (
     MAC,
     REQUEST,
     SERVER_TYPES,
@@ -18,20 +32,6 @@ from operations.resume.test_old_database import (
     start_rebuild,
     until_paused,
 )
-from provd.admin.self_backup import lockout
-from provd.admin.self_backup.authority import CheckedAuthority
-from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.lockout import Lockout, Verdict
-from provd.admin.self_backup.write import Copies
-from provd.domain.baremetal.power import PowerAction, PowerFailed, WakeOnLan
-from provd.domain.errors import ClusterFailed, MachineRefused, Superseded
-from provd.domain.lifecycle import State
-from provd.domain.operations import Kind
-from provd.operations.resume import copy_first
-from provd.store.admin.authority import Authority
-from provd.store.database import now
-from provd.updates.rollout import RenewalRequest
-from provd.wiring import open_parts
 
 __all__ = ["cluster_without_the_host"]
 
@@ -56,19 +56,22 @@ async def parts(tmp_path):
 async def test_each_way_to_a_machine_looks_first(parts):
     await record_rebuild(parts)
     host = parts.fleet.host(1)
-    for script, more in ((parts.boot_scripts.script, [None]), (parts.boot_scripts.grub_script, [])):
+    for script, more in (
+        (parts.provisioning.callbacks.boot_scripts.script, [None]),
+        (parts.provisioning.callbacks.boot_scripts.grub_script, []),
+    ):
         parts.fleet.authority = NotYetKnown()
         await script(str(MAC), "192.0.2.9", *more)
         assert parts.fleet.host(1).state is State.PXE_READY
         assert not await is_offered_the_installer(parts)
     await lead_to(parts, State.PXE_BOOTED)
     for error, action, *arguments in (
-        (Superseded, parts.power.act, host.id, PowerAction.OFF, "a test"),
-        (PowerFailed, parts.power.send, host, WakeOnLan(), PowerAction.RESET),
-        (Superseded, parts.rollouts.start, RenewalRequest(), "a test"),
-        (Superseded, parts.rollouts.resume, "a test"),
+        (Superseded, parts.baremetal.power.act, host.id, PowerAction.OFF, "a test"),
+        (PowerFailed, parts.baremetal.power.send, host, WakeOnLan(), PowerAction.RESET),
+        (Superseded, parts.updates.rollouts.start, RenewalRequest(), "a test"),
+        (Superseded, parts.updates.rollouts.resume, "a test"),
         *((Superseded, parts.operations.start, host.id, kind, "a test") for kind in Kind),
-        (MachineRefused, parts.installer_requests.answer, REQUEST, "192.0.2.9"),
+        (MachineRefused, parts.provisioning.callbacks.installer_requests.answer, REQUEST, "192.0.2.9"),
     ):
         parts.fleet.authority = NotYetKnown()
         with pytest.raises(error, match="taken over"):
@@ -141,7 +144,7 @@ async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seco
 
 
 async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, monkeypatch):
-    copies = parts.recovery.copies
+    copies = parts.admin.self_backup.copies
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(Copies, "key", "a key")
     monkeypatch.setattr(Copies, "members", ["pve2"])

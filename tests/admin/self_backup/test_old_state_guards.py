@@ -6,10 +6,9 @@ import pytest
 from attrs import evolve
 
 from admin.self_backup.test_authority import NotYetKnown
-from operations.resume.test_comparison import OFFLINE, UNLISTED, about_to_join, admin, recorded
-from operations.resume.test_old_database import until_paused
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.write import Copies
+from provd.cluster.ceph.steps import END_NOOUT, NOOUT_IS_SET, STOP_CEPH
 from provd.cluster.drain.steps import START_MAINTENANCE
 from provd.cluster.leave.steps import RELEASE
 from provd.domain.activity import Event
@@ -17,13 +16,14 @@ from provd.domain.errors import Conflict, Reason, SshFailed, Superseded
 from provd.domain.lifecycle import ALL_STATES, ANSWERED, State
 from provd.domain.operations import Kind, Outcome, Stage
 from provd.domain.steps import StepRow
-from provd.host_os.ceph.steps import END_NOOUT, NOOUT_IS_SET, STOP_CEPH
 from provd.operations.sequence import Sequencer
 from provd.provisioning.callbacks.wipe_reports import WAIT, WipeReports
 from provd.provisioning.rebuild.steps.join import JOIN
 from provd.store import operations, steps
 from provd.store.admin import takeover
 from provd.store.database import now
+from provisioning.resume.test_comparison import OFFLINE, UNLISTED, about_to_join, admin, recorded
+from provisioning.resume.test_old_database import until_paused
 from web.conftest import parts
 from web.page_lab import host_in, register
 
@@ -82,7 +82,7 @@ async def test_a_replica_does_not_set_up_a_member_again(parts, admin, monkeypatc
 
 
 async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, admin, monkeypatch):
-    operation, copies = await recorded(parts, Kind.REBUILD, Stage.LEFT), parts.recovery.copies
+    operation, copies = await recorded(parts, Kind.REBUILD, Stage.LEFT), parts.admin.self_backup.copies
     admin.cluster.return_value = UNLISTED
     newer = {file_name(now(), copies.owner): 1}
     monkeypatch.setattr(Copies, "_survey", AsyncMock(return_value=({"pve2"}, set())))
@@ -95,7 +95,7 @@ async def test_a_state_without_copies_finds_newer_ones_before_it_resumes(parts, 
 
 
 async def test_a_superseded_provd_boots_no_tool(parts):
-    host, starter = await register(parts, "pve1"), evolve(parts.tool_starter, tool_access=Mock())
+    host, starter = await register(parts, "pve1"), evolve(parts.baremetal.tool_starter, tool_access=Mock())
     options = {"initrd": None, "arguments": "", "minutes": 60, "by": "a test"}
     await starter.set(host.id, "memtest.efi", **options)
     parts.fleet.authority = NotYetKnown()

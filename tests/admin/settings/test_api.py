@@ -151,12 +151,12 @@ async def test_secrets_are_kept_but_never_shown(opened, tmp_path, caplog):
         kept["server_types.compute"]["gpu"] = True
         kept["notify.phone"]["events"] = ["failed"]
         assert (await api.change(kept))[0] == 200
-        assert api.parts.notifier.targets["phone"].topics == {"failed"}
+        assert api.parts.monitoring.notifier.targets["phone"].topics == {"failed"}
         kept["server_types.compute"]["power"][0]["url"] = "https://elsewhere"
         assert (await api.change(kept))[0] == 422
     async with opened() as api:
         assert api.parts.server_types.current["compute"].power[0].password == Secret("bmc-s3cret")
-        assert api.parts.notifier.targets["phone"].url == Secret("ntfy://localhost/s3cret")
+        assert api.parts.monitoring.notifier.targets["phone"].url == Secret("ntfy://localhost/s3cret")
 
     (tmp_path / "state" / "sealing.key").unlink()
     async with opened() as api:
@@ -218,7 +218,7 @@ async def test_the_export_is_read_back(opened, tmp_path):
             name: (await api.call("GET", f"/api/settings/export?file={name}"))[1]
             for name in ("provisioning.yaml", "server-types.yaml")
         }
-        config, types = api.parts.settings.wanted, api.parts.server_types.current
+        config, types = api.parts.admin.settings.wanted, api.parts.server_types.current
     for name, text in files.items():
         (tmp_path / name).write_text(text)
     async with opened("other state") as api:

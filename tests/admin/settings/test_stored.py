@@ -27,13 +27,13 @@ async def test_network_boot_is_off_until_it_is_confirmed(started):
         assert not parts.config.pxe.enabled
         assert not parts.config.network_confirmed
         assert list(parts.server_types.current) == ["default"]
-        await parts.settings.confirm_network(by="ann")
-        wanted = await parts.settings.wait_until_due(lambda: "")
+        await parts.admin.settings.confirm_network(by="ann")
+        wanted = await parts.admin.settings.wait_until_due(lambda: "")
     async with started() as parts:
         assert parts.config == wanted
         assert (parts.config.pxe.interface, str(parts.config.pxe.subnet)) == ("eth7", "192.0.2.0/24")
         assert parts.config.pxe.enabled
-        assert not parts.settings.pending
+        assert not parts.admin.settings.pending
 
 
 @pytest.mark.parametrize("by_command", [True, False])
@@ -50,7 +50,7 @@ async def test_network_boot_is_off_until_it_is_confirmed(started):
 )
 async def test_only_a_direct_url_follows_a_move(started, monkeypatch, by_command, old, address, given, new):
     async with started() as parts:
-        await parts.settings.confirm_network({"server.public_url": f"http://{old}"}, by="ann")
+        await parts.admin.settings.confirm_network({"server.public_url": f"http://{old}"}, by="ann")
         moved = evolve(interfaces.interfaces()[0], addresses=[IPv4Interface(f"{address}/24")])
         monkeypatch.setattr(interfaces, "interfaces", lambda: [moved])
         if by_command:
@@ -58,8 +58,8 @@ async def test_only_a_direct_url_follows_a_move(started, monkeypatch, by_command
                 ended = await run(confirm_network, "--yes", *(f"--{key}={given[key]}" for key in given))
             assert f"as http://{new or old}" in ended.output
         else:
-            await parts.settings.confirm_network({f"pxe.{key}": given[key] for key in given}, by="ann")
-        assert parts.settings.wanted.server.public_url == f"http://{new or old}"
+            await parts.admin.settings.confirm_network({f"pxe.{key}": given[key] for key in given}, by="ann")
+        assert parts.admin.settings.wanted.server.public_url == f"http://{new or old}"
 
 
 def test_a_named_file_must_exist(started, tmp_path):
@@ -73,7 +73,7 @@ def test_a_named_file_must_exist(started, tmp_path):
 async def test_files_win(started, tmp_path):
     async with started() as parts:
         mine = {"install.domain": "a.example", "install.country": "at", "pxe.enabled": False}
-        await parts.settings.change(mine, by="ann")
+        await parts.admin.settings.change(mine, by="ann")
         assert parts.config.install.domain == "a.example"
     (tmp_path / "provisioning.yaml").write_text(
         "install: {domain: b.example}\npxe: {interface: eth7, subnet: 192.0.2.0/24}"
@@ -81,9 +81,9 @@ async def test_files_win(started, tmp_path):
     async with started() as parts:
         assert parts.config.pxe.enabled
         with pytest.raises(Invalid, match=r"is set by .*provisioning.yaml:1"):
-            await parts.settings.change({"install.domain": "c.example"}, by="ann")
+            await parts.admin.settings.change({"install.domain": "c.example"}, by="ann")
         found = {"install.domain": "c.example", "install.country": "de", "install.keyboard": "de"}
-        await parts.settings.propose(found, by="ann")
+        await parts.admin.settings.propose(found, by="ann")
         install = parts.config.install
         assert (install.domain, install.country, install.keyboard) == ("b.example", "at", "de")
 
@@ -91,7 +91,7 @@ async def test_files_win(started, tmp_path):
 async def test_the_root_password_is_hashed_and_sealed(started, tmp_path):
     async with started() as parts:
         assert parts.config.credentials.root_password_hash is None
-        await parts.settings.set_root_password(Secret("correct horse"), by="ann")
+        await parts.admin.settings.set_root_password(Secret("correct horse"), by="ann")
     async with started() as parts:
         hashed = parts.config.credentials.root_password_hash.reveal()
     _, _, rounds, salt, digest = hashed.split("$")
@@ -131,7 +131,7 @@ async def test_a_url_that_dns_does_not_allow_is_refused(started, name):
             {"notify.hook": {"webhook": f"http://{name}"}},
         ):
             with pytest.raises(Invalid, match=r"not an http or https URL|invalid host name"):
-                await parts.settings.change(change, by="ann")
+                await parts.admin.settings.change(change, by="ann")
 
 
 @pytest.mark.parametrize(
@@ -145,10 +145,10 @@ async def test_a_url_that_dns_does_not_allow_is_refused(started, name):
 )
 async def test_provd_starts_without_an_invalid_stored_value(started, key, value):
     async with started() as parts:
-        await parts.settings.change({"install.country": "at"}, by="ann")
+        await parts.admin.settings.change({"install.country": "at"}, by="ann")
         await parts.store.write(lambda db: settings.put(db, settings.StoredSetting(key, value)))
     async with started() as parts:
-        assert (list(parts.settings.invalid), parts.config.install.country) == ([key], "at")
-        await parts.settings.change({key: None}, by="ann")
-        assert not parts.settings.invalid
+        assert (list(parts.admin.settings.invalid), parts.config.install.country) == ([key], "at")
+        await parts.admin.settings.change({key: None}, by="ann")
+        assert not parts.admin.settings.invalid
         assert key not in [row.key for row in parts.store.read(settings.everything)]

@@ -29,7 +29,7 @@ server_types:
 @pytest.fixture
 async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
     async with open_parts(example_config(tmp_path, server_types=SERVER_TYPES), {}) as parts:
-        tools = parts.image_jobs.library.tools.directory
+        tools = parts.baremetal.image_jobs.library.tools.directory
         tools.mkdir(parents=True)
         (tools / "memtest").write_bytes(KERNEL)
         (tools / "rescue.img").write_bytes(INITRD)
@@ -39,24 +39,30 @@ async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
 
 @pytest.fixture
 async def host(parts: Parts) -> Host:
-    return await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    return await parts.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
 
 
 async def boot(parts: Parts) -> str:
     """The boot script that the host gets."""
-    return await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    return await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
 
 
 async def set_memtest(
     parts: Parts, host: Host, *, program: str = "memtest", initrd: str | None = None
 ) -> None:
-    await parts.tool_starter.set(host.id, program, initrd=initrd, arguments="nosmp", minutes=60, by="a test")
+    await parts.baremetal.tool_starter.set(
+        host.id, program, initrd=initrd, arguments="nosmp", minutes=60, by="a test"
+    )
 
 
 def download(parts: Parts, script: str, name: str) -> bytes | None:
     """A file from the URL in a boot script."""
     [base] = [line.split()[2] for line in script.splitlines() if line.startswith("set base")]
-    files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
+    files = ServedFiles(
+        parts.baremetal.installer_access,
+        parts.baremetal.tool_starter.tool_access,
+        parts.baremetal.image_samples,
+    )
     served = files.find(urlsplit(base).path.strip("/"), name)
     if served is None:
         return None
@@ -99,7 +105,7 @@ async def test_it_expires(parts: Parts, host: Host) -> None:
         await parts.store.write(
             lambda db, times=times: db.execute("UPDATE boot_once SET set_at = ?, until = ?", times)
         )
-        assert parts.tool_starter.find(host.id) is None
+        assert parts.baremetal.tool_starter.find(host.id) is None
         assert "kernel" not in await boot(parts)
 
 
@@ -107,12 +113,12 @@ async def test_can_be_cancelled(parts: Parts, host: Host) -> None:
     """Until then, its files cannot be removed."""
     await set_memtest(parts, host)
     with pytest.raises(Conflict, match="Cancel that first"):
-        await parts.image_jobs.library.remove_tool("memtest", "a test")
-    await parts.tool_starter.cancel(host.id, "a test")
+        await parts.baremetal.image_jobs.library.remove_tool("memtest", "a test")
+    await parts.baremetal.tool_starter.cancel(host.id, "a test")
     assert "kernel" not in await boot(parts)
     with pytest.raises(NotFound):
-        await parts.tool_starter.cancel(host.id, "a test")
-    await parts.image_jobs.library.remove_tool("memtest", "a test")
+        await parts.baremetal.tool_starter.cancel(host.id, "a test")
+    await parts.baremetal.image_jobs.library.remove_tool("memtest", "a test")
     with pytest.raises(NotFound):
         await set_memtest(parts, host)
 

@@ -14,7 +14,7 @@ from provd.store import activity, hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, open_store
 from provd.store.host_changes import Fleet
-from provd.wiring import database_path, open_parts
+from provd.wiring import open_parts
 
 
 def mac(number: int) -> Mac:
@@ -83,8 +83,8 @@ async def test_shutdown_writes_pending_contacts(tmp_path: Path) -> None:
     """Contacts and activity rows that are still pending are on disk after a clean shutdown."""
     config = example_config(tmp_path)
     async with open_parts(config, {}) as parts:
-        parts.trail.discovered_machines.sighted(mac(1), "192.0.2.7", "first")
+        parts.baremetal.trail.discovered_machines.sighted(mac(1), "192.0.2.7", "first")
         parts.fleet.note_soon(NewActivity(event="x", message="last words"))
-    with open_store(database_path(config)) as store:
+    with open_store(config.paths.database) as store:
         assert [one.mac for one in store.read(hosts.sightings)] == [mac(1)]
         assert "last words" in told(store)

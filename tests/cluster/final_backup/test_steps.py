@@ -9,6 +9,7 @@ from attrs import evolve
 from fake_root import FakeRoot
 from provd.cluster.final_backup import back_up, commands, restore
 from provd.cluster.leave import steps
+from provd.cluster.leave.leave import ClusterLeave
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import CannotInstall, ClusterFailed, ProfileFailed
 from provd.domain.guests.final_backup import BackedUpGuest, FinalBackupPlan
@@ -16,6 +17,7 @@ from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.tar import Entry
 from provd.provisioning.rebuild.steps import last_state
 from provd.provisioning.rebuild.steps.last_state import require_guests_off
@@ -109,7 +111,7 @@ async def test_no_node_goes_if_its_guest_may_have_changed(context, step, questio
     getattr(context.answers, question).side_effect = [answer]
     with pytest.raises(CannotInstall, match="Guest 100"):
         await step(context)
-    context.services.leave.leave_and_restart.assert_not_called()
+    context.services[ClusterLeave].leave_and_restart.assert_not_called()
 
 
 async def test_no_node_goes_if_a_backup_has_gone_with_a_server(context):
@@ -121,7 +123,7 @@ async def test_no_node_goes_if_a_backup_has_gone_with_a_server(context):
 async def test_a_node_that_could_still_start_its_guests_does_not_wait_for_the_installer(context):
     with pytest.raises(CannotInstall, match="could start"):
         await steps.LEAVE.do(context)
-    context.services.leave.is_listed.return_value = False
+    context.services[ClusterLeave].is_listed.return_value = False
     context.answers.read_guests.side_effect = ClusterFailed("it restarts")
     await steps.LEAVE.do(context)
 
@@ -211,7 +213,7 @@ async def test_no_node_goes_without_a_whole_copy_of_the_clusters_files(context, 
     monkeypatch.setattr(last_state, "read_running_node", AsyncMock(return_value=(None, saved | lost, None)))
     monkeypatch.setattr(last_state, "with_cluster_files", Mock())
     monkeypatch.setattr(last_state, "open_cluster_files", AsyncMock(return_value=ClusterFiles(saved)))
-    context.services.old_system.snapshots.saving, context.fleet.store = nullcontext, Mock()
+    context.services[SystemReader].snapshots.saving, context.fleet.store = nullcontext, Mock()
     context.services.admin.guests.return_value = [GUEST]
     with pytest.raises(ProfileFailed, match=cause):
         await last_state.save_last_state(context)

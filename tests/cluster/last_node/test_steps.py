@@ -6,6 +6,8 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 import trio
 
+from provd.baremetal.progress.deadlines import HostDeadlines
+from provd.cluster.dead_node.power_check import OldMachines
 from provd.cluster.last_node import steps
 from provd.domain.errors import CannotInstall, HostKeyMismatch, JoinFailed
 from provd.operations.step import Step
@@ -14,7 +16,7 @@ from provd.recovery.replace.operation import REPLACE
 
 def context_with(is_running):
     context = Mock(node="pve1", run=AsyncMock())
-    machines = context.services.old_machines
+    machines = context.services[OldMachines]
     machines.api_answers = machines.members.is_running = is_running
     return context
 
@@ -22,7 +24,7 @@ def context_with(is_running):
 @pytest.mark.parametrize("name", ["start_installer", "install", "start_system"])
 async def test_the_installation_ends_when_it_answers(name, autojump_clock):
     context = context_with(AsyncMock(side_effect=[False, False, True]))
-    context.services.deadlines.wait_while = lambda *_: trio.Event().wait()
+    context.services[HostDeadlines].wait_while = lambda *_: trio.Event().wait()
     with trio.fail_after(10), pytest.raises(CannotInstall, match="runs again"):
         await REPLACE.steps[name].do(context)
 
@@ -36,7 +38,7 @@ async def test_it_is_named_as_the_cause_of_a_failed_login_only_if_it_answers(run
 
 async def test_the_last_look_tells_both_systems_apart_by_their_certificates(monkeypatch):
     context = context_with(AsyncMock(return_value=True))
-    context.services.old_machines.members.connection.remembered = lambda: [SimpleNamespace(fingerprint="old")]
+    context.services[OldMachines].members.connection.remembered = lambda: [SimpleNamespace(fingerprint="old")]
     monkeypatch.setattr(steps.certificate, "parse_fingerprint", Mock(side_effect=["old", "new"]))
     await steps._require_old_system_off(context)
     with pytest.raises(JoinFailed, match="runs again"):

@@ -29,14 +29,14 @@ async def connected(directory, size):
             for number, member in enumerate(world.members.values(), 1):
                 offer_updates(member.root, KERNEL)
                 await host_in(parts, State.READY, member.name, number, "nuc")
-            await parts.cluster_connection.survey()
+            await parts.proxmox.connection.survey()
             yield parts
 
 
 async def test_the_checks_of_an_update_share_their_answers(tmp_path):
     async with connected(tmp_path, 3) as parts:
         with counting() as traffic:
-            found = await parts.rollouts.check(ClusterUpdateRequest(), Kind.UPDATE)
+            found = await parts.updates.rollouts.check(ClusterUpdateRequest(), Kind.UPDATE)
         assert [report.outlook.restarts for report, _ in found] == [True] * 3
         assert not any(facts.survey.asked.startswith(facts.name) for _, facts in found)
         assert traffic.requests["/cluster/tasks"] == 2, (

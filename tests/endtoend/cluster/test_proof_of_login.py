@@ -6,6 +6,7 @@ import pytest
 from attrs import evolve
 
 from endtoend.cluster.test_dry_run_traffic import connected
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.operations import Kind, OperationOptions
 from provd.operation_registry import KINDS
 from provd.provisioning.rebuild.steps import restore, set_up
@@ -52,7 +53,7 @@ async def test_the_checks_before_an_operation_log_in_again(parts):
     services = parts.sequencer.services
     assert await uses_kept_login(parts, services.admin.machine_of(NODE))
     assert not await uses_kept_login(parts, services.node_checks.restart(HOST, GuestChoice()))
-    assert not await uses_kept_login(parts, parts.rebuild_starter.preflight.collect(HOST))
+    assert not await uses_kept_login(parts, parts.provisioning.rebuild_starter.preflight.collect(HOST))
 
 
 async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatch):
@@ -61,7 +62,7 @@ async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatc
     monkeypatch.setattr(
         "provd.cluster.ok_to_stop.conditions.obstacles", lambda *_: []
     )  # Its guest still runs.
-    assert not await uses_kept_login(parts, context.services.gate.wait(context))
+    assert not await uses_kept_login(parts, context.services[Gate].wait(context))
 
 
 async def test_a_step_that_can_change_the_network_or_sshd_shares_no_login(parts):

@@ -73,7 +73,7 @@ async def test_a_broken_source_blocks(tmp_path, client, method, sources):
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
 
             async def unknown():
-                report, _ = await parts.rebuild_starter.check(host["id"], RebuildRequest())
+                report, _ = await parts.provisioning.rebuild_starter.check(host["id"], RebuildRequest())
                 return {check.name for check in report.blockers if check.result is Result.UNKNOWN}
 
             assert not await unknown() & {name for _, name, _ in sources}
@@ -85,4 +85,6 @@ async def test_a_broken_source_blocks(tmp_path, client, method, sources):
                     assert await unknown() & expected, (request, fault)
                     if for_removal:
                         with pytest.raises((ClusterFailed, Conflict), match=r"broken|unexpected|within"):
-                            await parts.decommission_starter.start(host["id"], None, "a test", wipe=True)
+                            await parts.provisioning.decommission_starter.start(
+                                host["id"], None, "a test", wipe=True
+                            )

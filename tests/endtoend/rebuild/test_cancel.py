@@ -3,9 +3,9 @@
 import pytest
 
 from endtoend.world import Json, World
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES, State
-from provd.operations.progress.timeline import MILESTONES
 
 
 @pytest.mark.parametrize("state", REBUILD_STATES[:-1])

@@ -39,7 +39,7 @@ EMPTY = CHUNK // 4
 class Member:
     def __init__(self, parts, sshd, host, operation, root):
         self.parts, self.sshd, self.host, self.operation, self.root = parts, sshd, host, operation, root
-        self.archives, self.prefix, self.reports = parts.old_system.archives, f"{root}/"[1:], []
+        self.archives, self.prefix, self.reports = parts.host_os.system_reader.archives, f"{root}/"[1:], []
 
     def put(self, name, content):
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -57,7 +57,7 @@ class Member:
             )
 
     async def entries(self, archive):
-        batches = self.parts.saved_files.entries(archive)
+        batches = self.parts.host_os.saved_files.entries(archive)
         return {path.removeprefix(self.prefix): one async for batch in batches for path, one in batch}
 
     def on_disk(self):
@@ -257,7 +257,7 @@ async def test_archives_are_deleted_with_their_host(member, nursery):
     member.put("a", b"text")
     await member.take("a")
     doubt = AsyncMock(return_value="no node answers")
-    clean, _ = Upkeep(parts.old_system.snapshots, member.archives, doubt).scheduled_jobs
+    clean, _ = Upkeep(parts.host_os.system_reader.snapshots, member.archives, doubt).scheduled_jobs
     parts.fleet.background_jobs.add(clean)
     nursery.start_soon(run_background_job, parts.fleet, clean)
     await trio.testing.wait_all_tasks_blocked()

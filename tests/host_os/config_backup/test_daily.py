@@ -44,7 +44,7 @@ class Member:
         self.snapshots = DailyConfigBackups(
             fleet=parts.fleet,
             access=SimpleNamespace(joins=lambda *_: True, credentials=SimpleNamespace(key="a key")),
-            old_system=parts.old_system,
+            old_system=parts.host_os.system_reader,
         )
 
     async def read(self):
@@ -72,7 +72,9 @@ class Member:
         return not one.deferral and (is_wanted or not due_in(SAVING, one.record, now()))
 
     async def replacement(self, **request):
-        return await self.parts.replace_starter.reader.collect(self.host.id, ReplaceRequest(**request))
+        return await self.parts.recovery.replace_starter.reader.collect(
+            self.host.id, ReplaceRequest(**request)
+        )
 
     def history(self):
         return self.parts.store.read(lambda db: config_backup.history(db, self.host.id))
@@ -127,7 +129,7 @@ async def test_the_loss_of_essential_files_is_a_warning_and_holds_the_snapshot_b
     for number in range(config_backup.KEPT):
         member.files["root/status"] = str(number)
         await member.take()
-    assert (await member.parts.old_system.open(member.history()[-1])).read("etc/fstab") == "mounts"
+    assert (await member.parts.host_os.system_reader.open(member.history()[-1])).read("etc/fstab") == "mounts"
     assert member.history()[-1].id == good.id
 
 
@@ -136,13 +138,15 @@ async def test_damage_is_reported_as_such_and_healed_by_the_next_snapshot(member
     parts = member.parts
     await member.take()
     await parts.store.write(lambda db: db.execute(damage))
-    await parts.old_system.snapshots.verify()
-    assert parts.store.read(parts.sealed_values.check).result is Result.OK
-    assert "damaged: 1 of" in parts.store.read(parts.sealed_values.check_damage).message
+    await parts.host_os.system_reader.snapshots.verify()
+    assert parts.store.read(parts.admin.sealed_values.check).result is Result.OK
+    assert "damaged: 1 of" in parts.store.read(parts.admin.sealed_values.check_damage).message
     assert "another database key" in parts.store.read(SealedValues(Seal(bytes(32))).check).message
     await member.take()
-    assert [(await parts.old_system.open(one)).read("etc/hosts") for one in member.history()] == ["one"] * 2
-    assert parts.store.read(parts.sealed_values.check_damage) is None
+    assert [(await parts.host_os.system_reader.open(one)).read("etc/hosts") for one in member.history()] == [
+        "one"
+    ] * 2
+    assert parts.store.read(parts.admin.sealed_values.check_damage) is None
 
 
 async def test_a_replacement_passes_over_a_damaged_snapshot(member):
@@ -152,7 +156,7 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(member):
         await member.take()
     last = "DELETE FROM chunks WHERE rowid = (SELECT max(rowid) FROM chunks)"
     await parts.store.write(lambda db: db.execute(last))
-    facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
+    facts = await parts.recovery.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
     check = checks.snapshot(facts)
     assert (check.result, "in the saved settings 2, " in check.message) == (Result.WARNING, True)
@@ -167,7 +171,7 @@ async def test_a_damaged_addition_costs_only_itself(member, path, is_used):
     await member.take()
     largest = "DELETE FROM chunks WHERE length(sealed) = (SELECT max(length(sealed)) FROM chunks)"
     await parts.store.write(lambda db: db.execute(largest))
-    facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
+    facts = await parts.recovery.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert (checks.snapshot(facts).blocks, member.history()[0].damaged) == (not is_used, True)
     assert not is_used or "damaged (/root/notes; 5 MiB)" in checks.settings(facts).message
 
@@ -254,8 +258,8 @@ async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member
     status = parts.store.read(
         lambda db: nodes._report(db, NodeState(name="pve1", reading=Reading()), member.host)
     )
-    report, facts = await parts.replace_starter.check(member.host.id, ReplaceRequest())
+    report, facts = await parts.recovery.replace_starter.check(member.host.id, ReplaceRequest())
     assert status.saved_at == later
     assert replacement_view(parts, report, facts)["snapshot_current_at"] == rfc3339(later)
-    _, facts = await parts.replace_starter.check(member.host.id, ReplaceRequest(snapshot=older.id))
+    _, facts = await parts.recovery.replace_starter.check(member.host.id, ReplaceRequest(snapshot=older.id))
     assert facts.current_at == older.taken_at

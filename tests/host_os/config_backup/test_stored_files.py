@@ -28,9 +28,9 @@ async def save(parts, host, entries):
     def add(db):
         config_backup.set_tree(db, config_backup.add(db, host.id, None, NodeFacts(), now()), tree)
 
-    async with parts.old_system.snapshots.saving(Settings(entries)) as tree:
+    async with parts.host_os.system_reader.snapshots.saving(Settings(entries)) as tree:
         await parts.store.write(add)
-    return parts.saved_files.snapshots(host)[0]
+    return parts.host_os.saved_files.snapshots(host)[0]
 
 
 def stored(parts):
@@ -42,7 +42,7 @@ async def joined(pieces):
 
 
 async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
-    host, files = await host_in(parts, State.READY), parts.old_system.snapshots
+    host, files = await host_in(parts, State.READY), parts.host_os.system_reader.snapshots
     lines = [f"{number} {random.Random(number).randbytes(20).hex()}\0" for number in range(20_000)]
     entries = {"large": Entry(LARGE), "copy": Entry(LARGE), "provd/files": Entry.of("".join(lines))}
     entries |= {f"etc/{number}": Entry.of(f"secret {number}") for number in range(1200)}
@@ -68,7 +68,7 @@ async def test_growth_follows_the_change_and_unused_content_is_deleted(parts):
 
 @pytest.mark.parametrize("of_a_release", [False, True])
 async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
-    host, saved = await host_in(parts, State.READY), parts.saved_files
+    host, saved = await host_in(parts, State.READY), parts.host_os.saved_files
     texts = {"etc/a/one": "1", "etc/a/two": "22", "etc/ab": "333"}
     await save(parts, host, {path: Entry.of(text) for path, text in texts.items()})
     if of_a_release:
@@ -87,6 +87,6 @@ async def test_a_snapshot_is_listed_and_downloaded(parts, of_a_release):
     for read in (saved.entry, saved.tar):
         with pytest.raises(NotFound):
             await read(snapshot, "etc/none")
-    await parts.old_system.snapshots.convert()
+    await parts.host_os.system_reader.snapshots.convert()
     assert saved.snapshots(host)[0].tree is not None
-    assert (await parts.old_system.open(snapshot)).read("etc/ab") == "333"
+    assert (await parts.host_os.system_reader.open(snapshot)).read("etc/ab") == "333"

@@ -21,6 +21,7 @@ from provd.host_os.kernels import remove
 from provd.store import steps
 from provd.store.database import now
 from provd.store.updates import pending as updates
+from provd.updates.checks import NodeChecks
 from provd.updates.kernel_alerts import of_old_kernels
 from provd.updates.steps.old_kernels import REMOVE_KERNELS
 from tiers import needs
@@ -89,8 +90,8 @@ async def operation_on(parts, node, *earlier):
     async def run(name, command, stdin, *, seconds):
         return await node.run(command, stdin)
 
-    pending = SimpleNamespace(ask=ask, last=parts.pending_updates.last)
-    context.services.node_checks, context.services.admin.ask = SimpleNamespace(pending=pending), run
+    pending = SimpleNamespace(ask=ask, last=parts.updates.pending.last)
+    context.services[NodeChecks], context.services.admin.ask = SimpleNamespace(pending=pending), run
     for found in (*earlier, await node.report()):
         await put(found)
     return context

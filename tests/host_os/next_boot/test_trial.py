@@ -11,12 +11,12 @@ from deploy.lab.machine.kernels import NEW_KERNEL as NEW
 from lab.cluster_lab import eventually
 from lab.member_lab import open_members
 from namespaces import bridge, namespaces, obstacle, plug
+from provd.cluster.drain.restart import Restart
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt import commands
 from provd.host_os.apt.replies import parse_updates
 from provd.system.ssh import Completed
 from provd.updates.kernel_trial import SCRIPT, State, Trial, arm, end, read_trial
-from provd.updates.restart import Restart
 
 PEERS = ["192.0.2.2"]
 PIN, HOME = "etc/kernel/proxmox-boot-pin", "var/lib/provd-boot-trial"

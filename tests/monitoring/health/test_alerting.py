@@ -31,10 +31,10 @@ WORSE = evolve(PINNED, facts=frozenset("ab"))
 
 class Lab:
     def __init__(self, parts: Parts, clock: MockClock) -> None:
-        self.parts, self.clock, self.judge = parts, clock, parts.judge
+        self.parts, self.clock, self.judge = parts, clock, parts.monitoring.alerting
 
     def restart(self) -> None:
-        self.judge = Alerting(self.parts.fleet, self.parts.node_watch.reports)
+        self.judge = Alerting(self.parts.fleet, self.parts.monitoring.node_watch.reports)
 
     async def lasts(self, *found: Finding, minutes: int = 10) -> list[str]:
         """The events that are notified meanwhile."""
@@ -47,7 +47,7 @@ class Lab:
 
     async def sees(self, **readings: Reading) -> list[Finding]:
         await self.parts.store.write(lambda db: node_readings.replace_all(db, readings))
-        return list(of_nodes(self.parts.node_watch.reports().values()))
+        return list(of_nodes(self.parts.monitoring.node_watch.reports().values()))
 
 
 @pytest.fixture

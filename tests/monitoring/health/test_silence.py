@@ -33,12 +33,12 @@ NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie
 async def told(clock, parts):
     """Lets the present state last, and returns what is notified. No duty runs, so none is owed."""
     parts.fleet.background_jobs.scheduled_jobs = {}
-    await parts.recovery.copies.decline("anna")
+    await parts.admin.self_backup.copies.decline("anna")
 
     async def told(hours=3):
         _, seen = parts.store.read(activity.bounds)
         for _ in range(hours):
-            await parts.judge.judge(partial(health.findings_of, parts))
+            await parts.monitoring.alerting.judge(partial(health.findings_of, parts))
             await clock.run(HOUR)
         rows = parts.store.read(lambda db: activity.after(db, seen, 100))
         return [(one.event, one.concern) for one in rows if one.concern]
@@ -127,7 +127,7 @@ async def test_beside_an_accepted_obstacle_only_a_lasting_one_is_news(parts, tol
         return found
 
     assert await after(*[REFUSED] * 14) == [(BEGAN, "no_updates:subscription")]
-    await parts.judge.accept("no_updates:subscription", health.alerts_of(parts), "anna")
+    await parts.monitoring.alerting.accept("no_updates:subscription", health.alerts_of(parts), "anna")
     assert await after(answer, REFUSED) == []
     assert await after(*[answer] * 3) == [alarm]
 

@@ -51,10 +51,12 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
             background_jobs, client = parts.fleet.background_jobs, create_app(parts).test_client()
             assert background_jobs.standings_of(HEARTBEAT) == []
             with pytest.raises(Invalid):
-                await parts.settings.change({"heartbeat.url": "t0ken"}, by="anna")
+                await parts.admin.settings.change({"heartbeat.url": "t0ken"}, by="anna")
             origin = f"http://127.0.0.1:{service.port}"
             hook = {"webhook": origin, "secret": SECRET}
-            await parts.settings.change({"heartbeat.url": origin + PUSH, "notify.hook": hook}, by="anna")
+            await parts.admin.settings.change(
+                {"heartbeat.url": origin + PUSH, "notify.hook": hook}, by="anna"
+            )
             assert (await client.post("/api/heartbeat/test", json={})).status_code == 204
             assert (await service.received()).path == PUSH
             assert background_jobs.standings_of(HEARTBEAT)[0].record.succeeded_at is not None

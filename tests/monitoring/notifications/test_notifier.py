@@ -37,7 +37,7 @@ async def provd_with(folder: Path, **notify: object) -> AsyncIterator[Parts]:
     config = load_config(path, {"STATE_DIRECTORY": str(folder / "state")})
     with trio.fail_after(3 * TIMEOUT):
         async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
-            nursery.start_soon(parts.notifier.serve)
+            nursery.start_soon(parts.monitoring.notifier.serve)
             yield parts
             nursery.cancel_scope.cancel()
 
@@ -65,7 +65,7 @@ async def ends(parts: Parts, *hosts: Host, outcome: Outcome = Outcome.FAILED) ->
 async def noted(parts: Parts, event: Event) -> str:
     """The message of the first activity row with `event`."""
     while True:
-        changed = parts.change_signal.next()
+        changed = parts.fleet.change_signal.next()
         if found := parts.store.read(lambda db: activity.with_events(db, 0, [event], 1)):
             return found[0].message
         await changed.wait()
@@ -133,11 +133,11 @@ async def test_a_test_message_reports_the_error_without_secrets(tmp_path: Path) 
             typo={"url": "nfty://user:pass-word@ntfy.example.org/secret-topic"},
         ) as parts:
             with pytest.raises(NotificationFailed, match="the webhook answered 403"):
-                await parts.notifier.test("program")
+                await parts.monitoring.notifier.test("program")
             with pytest.raises(NotificationFailed, match="apprise cannot use this URL: Unparseable URL"):
-                await parts.notifier.test("typo")
+                await parts.monitoring.notifier.test("typo")
             with pytest.raises(NotFound):
-                await parts.notifier.test("other")
+                await parts.monitoring.notifier.test("other")
 
 
 async def test_a_new_topic_starts_now(tmp_path: Path) -> None:

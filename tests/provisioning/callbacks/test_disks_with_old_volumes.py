@@ -17,7 +17,7 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.provisioning.callbacks.disk_reports import DiskReports
-from provd.recovery.failback.record import discard
+from provd.recovery.failback.choices import discard
 from provd.store import hosts, operations
 from provd.store.baremetal import disk_selections
 from provd.store.change_signal import ChangeSignal

@@ -21,8 +21,10 @@ GAVE_UP = (
 async def send(parts, host, text, address=ADDRESS):
     """Returns the operation afterwards."""
     number = parts.store.read(lambda db: operations.active_on(db, host.id)).id
-    token = parts.installer_access.live_token(number)
-    await parts.live_reports.report(host.id, token, "installer-log", text.encode(), address)
+    token = parts.baremetal.installer_access.live_token(number)
+    await parts.provisioning.callbacks.live_reports.report(
+        host.id, token, "installer-log", text.encode(), address
+    )
     return parts.store.read(lambda db: operations.get(db, number))
 
 
@@ -30,7 +32,7 @@ async def test_only_the_machine_with_the_answer_file_fails_the_rebuild(parts):
     failed = f"{START}ERROR: Installation failed: no such disk\n"
     host = await start_rebuild(parts)
     assert (await send(parts, host, failed)).active
-    await parts.installer_requests.answer(posted(MAC), ADDRESS)
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), ADDRESS)
     with pytest.raises(MachineRefused):
         await send(parts, host, failed, "192.0.2.66")
     over = await send(parts, host, failed)
@@ -40,7 +42,7 @@ async def test_only_the_machine_with_the_answer_file_fails_the_rebuild(parts):
 
 async def test_an_answer_file_that_was_sent_but_got_lost_fails_the_rebuild(parts):
     host = await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), ADDRESS)
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), ADDRESS)
     with pytest.raises(MachineRefused):
         await send(parts, host, GAVE_UP, "192.0.2.66")
     over = await send(parts, host, GAVE_UP)
@@ -50,7 +52,7 @@ async def test_an_answer_file_that_was_sent_but_got_lost_fails_the_rebuild(parts
 
 async def test_only_news_become_activity_rows(parts):
     host = await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), ADDRESS)
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), ADDRESS)
     for percent in (2, 2, 9, 51, 55):
         operation = await send(parts, host, f"{START}INFO: progress {percent:5.1f} % - working")
     rows = parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.INSTALLER_PROGRESS]))

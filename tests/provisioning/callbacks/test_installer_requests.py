@@ -29,11 +29,12 @@ from provd.domain.baremetal.identity import HostIdentity, parse_label
 from provd.domain.errors import BadDocument, Conflict, Invalid, MachineRefused, StoreError, StoreUnavailable
 from provd.domain.hosts import Host, HostId, HostOptions, LocalBoot, Mac
 from provd.domain.lifecycle import Boots, State
-from provd.domain.operations import Kind, OperationOptions
+from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.operations.sequence import Sequencer
 from provd.provisioning.callbacks.identity_check import MachineIdentity
 from provd.provisioning.hosts.register import HostDefinition
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.start import RebuildRequest
 from provd.provisioning.rebuild.steps import join
 from provd.store import activity, hosts, images, operations
@@ -78,10 +79,10 @@ def posted(*macs: Mac, serial: str = "G6", release: str = "9.2", nic: str | None
 
 async def start_rebuild(parts: Parts, mac: Mac = MAC, *, booted: bool = True) -> Host:
     """A host with an active rebuild whose machine has loaded its boot script."""
-    host = await parts.host_registry.register(HostDefinition(mac=mac, server_type="nuc"), "a test")
+    host = await parts.provisioning.registry.register(HostDefinition(mac=mac, server_type="nuc"), "a test")
     await parts.operations.start(host.id, Kind.REBUILD, "a test")
     if booted:
-        await parts.boot_scripts.script(str(mac), "192.0.2.9", None)
+        await parts.provisioning.callbacks.boot_scripts.script(str(mac), "192.0.2.9", None)
     return parts.fleet.host(host.id)
 
 
@@ -98,10 +99,14 @@ def script_token_in(answer: bytes) -> Secret:
 async def test_after_the_answer_the_machine_boots_its_local_disk(parts: Parts) -> None:
     """The installer cannot start a second time."""
     host = await start_rebuild(parts)
-    assert "proxmox-start-auto-installer" in await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    assert "proxmox-start-auto-installer" in await parts.provisioning.callbacks.boot_scripts.script(
+        str(MAC), "192.0.2.9", None
+    )
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.INSTALLING
-    assert "proxmox-start-auto-installer" not in await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    assert "proxmox-start-auto-installer" not in await parts.provisioning.callbacks.boot_scripts.script(
+        str(MAC), "192.0.2.9", None
+    )
 
 
 async def test_the_server_type_has_more_arguments_for_the_kernel(parts: Parts) -> None:
@@ -110,21 +115,23 @@ async def test_the_server_type_has_more_arguments_for_the_kernel(parts: Parts) -
     parts.server_types.path.write_text(types)
     assert parts.server_types.reload()
     await start_rebuild(parts, booted=False)
-    ipxe = await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    ipxe = await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
     assert re.search(r"^kernel \S+/vmlinuz .* proxmox-start-auto-installer nomodeset ", ipxe, re.MULTILINE)
-    grub = await parts.boot_scripts.grub_script(str(MAC), "192.0.2.9")
+    grub = await parts.provisioning.callbacks.boot_scripts.grub_script(str(MAC), "192.0.2.9")
     assert re.search(r"if linux \S+/vmlinuz .* proxmox-start-auto-installer nomodeset;", grub)
 
 
 async def test_grub_gets_the_installer_until_the_answer(parts: Parts) -> None:
     """With Secure Boot, GRUB fetches its script instead of iPXE."""
     host = await start_rebuild(parts, booted=False)
-    assert "proxmox-start-auto-installer" in await parts.boot_scripts.grub_script(str(MAC), "192.0.2.9")
+    assert "proxmox-start-auto-installer" in await parts.provisioning.callbacks.boot_scripts.grub_script(
+        str(MAC), "192.0.2.9"
+    )
     assert parts.fleet.host(host.id).state is State.PXE_BOOTED
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
-    assert "linux" not in await parts.boot_scripts.grub_script(str(MAC), "192.0.2.9")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
+    assert "linux" not in await parts.provisioning.callbacks.boot_scripts.grub_script(str(MAC), "192.0.2.9")
     with pytest.raises(MachineRefused):
-        await parts.boot_scripts.grub_script("02:00:00:00:00:99", "192.0.2.9")
+        await parts.provisioning.callbacks.boot_scripts.grub_script("02:00:00:00:00:99", "192.0.2.9")
 
 
 async def test_sends_no_answer_if_the_database_is_full(parts: Parts) -> None:
@@ -140,7 +147,7 @@ async def test_sends_no_answer_if_the_database_is_full(parts: Parts) -> None:
             while True:
                 await parts.store.write(lambda db, size=size: db.execute(filler, {"size": size}))
     with pytest.raises(StoreError):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.PXE_BOOTED
 
 
@@ -153,7 +160,9 @@ async def test_only_one_of_two_machines_with_the_same_mac_gets_an_answer(parts: 
     async def ask(serial: str) -> None:
         try:
             answers.append(
-                await parts.installer_requests.answer(posted(MAC, serial=serial), f"192.0.2.{len(serial)}")
+                await parts.provisioning.callbacks.installer_requests.answer(
+                    posted(MAC, serial=serial), f"192.0.2.{len(serial)}"
+                )
             )
         except MachineRefused as exc:
             refused.append(str(exc))
@@ -167,37 +176,39 @@ async def test_only_one_of_two_machines_with_the_same_mac_gets_an_answer(parts: 
 async def test_repeats_the_answer_a_few_times(parts: Parts) -> None:
     """The same bytes to the same machine and address, up to three times within two minutes."""
     host = await start_rebuild(parts)
-    first = await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    first = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     for body, address in ((posted(MAC), "192.0.2.10"), (posted(MAC, serial="other"), "192.0.2.9")):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.answer(body, address)
+            await parts.provisioning.callbacks.installer_requests.answer(body, address)
     for _ in range(2):
-        assert await parts.installer_requests.answer(posted(MAC), "192.0.2.9") == first
+        assert await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9") == first
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.INSTALLING
 
 
 async def test_after_two_minutes_an_answer_is_not_sent_again(parts: Parts) -> None:
     """The machine may have restarted since then."""
     await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     long_ago = timestamp(now() - timedelta(seconds=121))
     await parts.store.write(lambda db: db.execute("UPDATE operations SET answered_at = ?", (long_ago,)))
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
 
 
 @pytest.mark.parametrize("booted", [False, None])
 async def test_only_a_machine_with_the_boot_script_gets_an_answer(parts: Parts, booted: bool | None) -> None:
     """Not a registered host, nor one that has not loaded its boot script."""
     if booted is None:
-        host = await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+        host = await parts.provisioning.registry.register(
+            HostDefinition(mac=MAC, server_type="nuc"), "a test"
+        )
     else:
         host = await start_rebuild(parts, booted=False)
     before = host.state
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is before
 
 
@@ -207,16 +218,18 @@ async def test_a_machine_with_the_macs_of_two_hosts_gets_no_answer(parts: Parts)
     await start_rebuild(parts)
     await start_rebuild(parts, other)
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC, other), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC, other), "192.0.2.9")
 
 
 async def test_an_unregistered_machine_gets_no_answer(parts: Parts) -> None:
     """It is listed as discovered."""
     with pytest.raises(MachineRefused):
-        await parts.boot_scripts.script(str(MAC).replace(":", "-").upper(), "192.0.2.77", None)
+        await parts.provisioning.callbacks.boot_scripts.script(
+            str(MAC).replace(":", "-").upper(), "192.0.2.77", None
+        )
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.78")
-    await parts.trail.discovered_machines.write()
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.78")
+    await parts.baremetal.trail.discovered_machines.write()
     (seen,) = parts.store.read(hosts.sightings)
     assert (seen.mac, seen.address, seen.times) == (MAC, "192.0.2.78", 2)
 
@@ -229,33 +242,37 @@ async def test_other_hardware_gets_no_answer_until_an_operator_accepts_it(parts:
     stranger = posted(MAC, serial="G6TN002")
     for _ in range(2):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.answer(stranger, "192.0.2.9")
+            await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
     warnings = parts.store.read(lambda db: activity.latest(db, 10, host_id=host.id))
     assert [line.event for line in warnings].count(Event.HOST_OTHER_MACHINE) == 1
     seen = parts.store.read(lambda db: identities.get(db, host.id)).undecided
     assert seen is not None
     with pytest.raises(Conflict):
-        await parts.host_registry.decide_machine(host.id, "another", "a test", accept=True)
+        await parts.provisioning.registry.decide_machine(host.id, "another", "a test", accept=True)
 
-    await parts.host_registry.decide_machine(host.id, seen.key, "a test", accept=False)
+    await parts.provisioning.registry.decide_machine(host.id, seen.key, "a test", accept=False)
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(stranger, "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.PXE_BOOTED
 
-    await parts.host_registry.decide_machine(host.id, seen.key, "a test", accept=True)
-    assert await parts.installer_requests.answer(stranger, "192.0.2.9")
+    await parts.provisioning.registry.decide_machine(host.id, seen.key, "a test", accept=True)
+    assert await parts.provisioning.callbacks.installer_requests.answer(stranger, "192.0.2.9")
     assert parts.store.read(lambda db: identities.get(db, host.id)).undecided is None
 
 
 async def test_a_discovered_machine_is_known_after_its_registration(parts: Parts) -> None:
     """Another one with its MAC is not erased. The known one is, but joins only after a confirmation."""
     with pytest.raises(MachineRefused):
-        await parts.boot_scripts.script(str(MAC), "192.0.2.9", None, "G6TN001")
-    await parts.trail.discovered_machines.write()
+        await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None, "G6TN001")
+    await parts.baremetal.trail.discovered_machines.write()
     host = await start_rebuild(parts)
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC, serial="G6TN002"), "192.0.2.66")
-    assert await parts.installer_requests.answer(posted(MAC, serial="G6TN001"), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(
+            posted(MAC, serial="G6TN002"), "192.0.2.66"
+        )
+    assert await parts.provisioning.callbacks.installer_requests.answer(
+        posted(MAC, serial="G6TN001"), "192.0.2.9"
+    )
     assert not parts.store.read(lambda db: identities.get(db, host.id)).established
 
 
@@ -264,8 +281,12 @@ async def test_the_known_machine_is_installed_after_a_wrong_request(parts: Parts
     known = HostIdentity(known=parse_label("G6TN001"), confirmed=True)
     await parts.store.write(lambda db: identities.put(db, host.id, known))
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC, serial="G6TN002"), "192.0.2.66")
-    assert await parts.installer_requests.answer(posted(MAC, serial="G6TN001"), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(
+            posted(MAC, serial="G6TN002"), "192.0.2.66"
+        )
+    assert await parts.provisioning.callbacks.installer_requests.answer(
+        posted(MAC, serial="G6TN001"), "192.0.2.9"
+    )
     assert parts.store.read(identities.undecided) == {}
 
 
@@ -274,10 +295,12 @@ async def test_two_machines_with_one_mac_raise_an_alarm(parts: Parts) -> None:
     host = await start_rebuild(parts)
     known = HostIdentity(known=parse_label("G6TN001"), confirmed=True)
     await parts.store.write(lambda db: identities.put(db, host.id, known))
-    await parts.installer_requests.answer(posted(MAC, serial="G6TN001"), "192.0.2.66")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC, serial="G6TN001"), "192.0.2.66")
     assert parts.store.read(lambda db: identities.get(db, host.id)).established
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC, serial="G6TN002"), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(
+            posted(MAC, serial="G6TN002"), "192.0.2.9"
+        )
     assert parts.fleet.host(host.id).state is State.INSTALLING
     identity = parts.store.read(lambda db: identities.get(db, host.id))
     assert not identity.established
@@ -294,11 +317,13 @@ async def test_a_wrong_request_does_not_end_the_rebuild(parts: Parts) -> None:
     host = await start_rebuild(parts)
     for number in range(20):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.answer(posted(MAC, release="8.2"), f"192.0.2.{number + 10}")
+            await parts.provisioning.callbacks.installer_requests.answer(
+                posted(MAC, release="8.2"), f"192.0.2.{number + 10}"
+            )
     found = [line for line in await messages(parts) if "requested an answer file and was rejected" in line]
     assert len(found) == 5
     assert "8.2" in found[0]
-    assert await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    assert await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.INSTALLING
 
 
@@ -311,9 +336,9 @@ async def test_warns_if_the_installer_may_select_another_nic(parts: Parts) -> No
             (operation,) = parts.store.read(operations.active)
             await parts.operations.cancel(operation.id, "a test")
             await parts.operations.start(host.id, Kind.REBUILD, "a test")
-            await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
-        parts.boot.neighbours.heard(IPv4Address("192.0.2.9"), asked_from)
-        await parts.installer_requests.answer(posted(first, second), "192.0.2.9")
+            await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
+        parts.baremetal.boot.neighbours.heard(IPv4Address("192.0.2.9"), asked_from)
+        await parts.provisioning.callbacks.installer_requests.answer(posted(first, second), "192.0.2.9")
         (operation,) = parts.store.read(operations.active)
         messages = parts.store.read(lambda db, id_=operation.id: activity.latest(db, 10, operation_id=id_))
         doubts = [line for line in messages if "asked from enp3s0 (02:00:00:00:00:02)" in line.message]
@@ -329,10 +354,12 @@ async def test_fails_if_the_installer_selected_another_nic(parts: Parts) -> None
     tower = evolve(tower, nics=tower.nics[::-1])
     host = await start_rebuild(parts)
     body = json.dumps(system_information(tower, "9.2")).encode()
-    answer = await parts.installer_requests.answer(body, "192.0.2.9")
+    answer = await parts.provisioning.callbacks.installer_requests.answer(body, "192.0.2.9")
     order = check_answer(answer.decode(), "9.2", tower)
     report = install_report(order, tower, "9.2", machine_id="", host_keys={})
-    await parts.installer_requests.reports.installed(host.id, token_in(answer), json.dumps(report).encode())
+    await parts.provisioning.callbacks.installer_requests.reports.installed(
+        host.id, token_in(answer), json.dumps(report).encode()
+    )
     assert parts.fleet.host(host.id).state is State.FAILED
     [over] = parts.store.read(lambda db: operations.latest(db, 9))
     assert f"its management interface is {tower.nics[0].mac} instead of {MAC}" in over.detail
@@ -345,7 +372,7 @@ async def test_does_not_send_an_invalid_answer(tmp_path: Path) -> None:
     async with open_parts(config, {}) as parts:
         host = await start_rebuild(parts)
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+            await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
         last = (await messages(parts))[-1]
         assert "the installer would reject the answer file: global.keyboard: 'us' is not" in last
         assert parts.store.read(lambda db: hardware.get(db, host.id)) is None
@@ -355,25 +382,27 @@ async def test_a_token_is_valid_for_one_host_and_operation(parts: Parts) -> None
     """All invalid tokens get the same error."""
     host = await start_rebuild(parts)
     other = await start_rebuild(parts, Mac("02:00:00:00:00:02"))
-    answer = await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    answer = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     script, token = script_token_in(answer), token_in(answer)
-    assert token.reveal().encode() in parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
+    assert token.reveal().encode() in parts.provisioning.callbacks.installer_requests.first_boot_script(
+        host.id, script, "192.0.2.9"
+    )
     for host_id, wrong in ((other.id, token), (host.id, script), (host.id, Secret("")), (HostId(99), token)):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.reports.installed(host_id, wrong, b"{}")
+            await parts.provisioning.callbacks.installer_requests.reports.installed(host_id, wrong, b"{}")
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.reports.installed(
+            await parts.provisioning.callbacks.installer_requests.reports.installed(
                 host_id, Secret(""), json.dumps({"token": wrong.reveal()}).encode()
             )
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.reports.phoned_home(host_id, wrong, b"{}")
+            await parts.provisioning.callbacks.installer_requests.reports.phoned_home(host_id, wrong, b"{}")
     for host_id, wrong in ((other.id, script), (host.id, token), (host.id, Secret("")), (HostId(99), script)):
         with pytest.raises(MachineRefused):
-            parts.installer_requests.first_boot_script(host_id, wrong, "192.0.2.9")
+            parts.provisioning.callbacks.installer_requests.first_boot_script(host_id, wrong, "192.0.2.9")
     (operation, _) = parts.store.read(operations.active)
     await parts.operations.cancel(operation.id, "a test")
     with pytest.raises(MachineRefused):
-        parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
+        parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
 
 
 async def test_a_cancelled_installation_gets_no_first_boot_script(
@@ -388,13 +417,15 @@ async def test_a_cancelled_installation_gets_no_first_boot_script(
 
     monkeypatch.setattr(Sequencer, "undo", wait)
     host = await start_rebuild(parts)
-    script = script_token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
+    script = script_token_in(
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
+    )
     [operation] = parts.store.read(operations.active)
     async with trio.open_nursery() as nursery:
         nursery.start_soon(parts.operations.cancel, operation.id, "a test")
         await cleaning.wait()
         with pytest.raises(MachineRefused):
-            parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
+            parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
         nursery.cancel_scope.cancel()
 
 
@@ -403,8 +434,10 @@ async def test_the_ssh_key_is_valid_for_a_day_after_the_answer(parts: Parts) -> 
     host = await start_rebuild(parts)
     before = timestamp(now() - timedelta(days=3))
     await parts.store.write(lambda db: db.execute("UPDATE operations SET started_at = ?", (before,)))
-    answer = await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
-    script = parts.installer_requests.first_boot_script(host.id, script_token_in(answer), "192.0.2.9")
+    answer = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
+    script = parts.provisioning.callbacks.installer_requests.first_boot_script(
+        host.id, script_token_in(answer), "192.0.2.9"
+    )
     found = re.search(rb'expiry-time="(\d{12})Z"', script)
     assert found is not None
     expires = datetime.strptime(found[1].decode(), "%Y%m%d%H%M").replace(tzinfo=UTC)
@@ -414,38 +447,42 @@ async def test_the_ssh_key_is_valid_for_a_day_after_the_answer(parts: Parts) -> 
 async def test_a_token_in_a_url_expires(parts: Parts) -> None:
     """The installer prints the URL. It is valid for some minutes and one address."""
     host = await start_rebuild(parts)
-    answer = await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    answer = await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     script, token = script_token_in(answer), token_in(answer)
     document = tomllib.loads(answer.decode())
     assert token.reveal() not in document["post-installation-webhook"]["url"] + document["first-boot"]["url"]
     with pytest.raises(MachineRefused):
-        parts.installer_requests.first_boot_script(host.id, script, "192.0.2.10")
-    parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
+        parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, script, "192.0.2.10")
+    parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
     at = timestamp(now() - timedelta(minutes=5, seconds=1))
     await parts.store.write(lambda db: db.execute("UPDATE operations SET answered_at = ?", (at,)))
     with pytest.raises(MachineRefused):
-        parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
+        parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
 
 
 @pytest.mark.parametrize("release", ["9.1", "9.2"])
 async def test_the_report_needs_a_token(parts: Parts, release: str) -> None:
     """In the URL before PVE 9.2, in the body since then."""
     host = await start_rebuild(parts)
-    answer = await parts.installer_requests.answer(posted(MAC, release=release), "192.0.2.9")
+    answer = await parts.provisioning.callbacks.installer_requests.answer(
+        posted(MAC, release=release), "192.0.2.9"
+    )
     webhook = tomllib.loads(answer.decode())["post-installation-webhook"]
     in_url = Secret(webhook["url"].partition("?token=")[2])
     assert bool(in_url) is (release == "9.1")
     report = json.loads(installed_report("/dev/nvme0n1"))
     if "auth-token" in webhook:
         report["token"] = webhook["auth-token"]
-    await parts.installer_requests.reports.installed(host.id, in_url, json.dumps(report).encode())
+    await parts.provisioning.callbacks.installer_requests.reports.installed(
+        host.id, in_url, json.dumps(report).encode()
+    )
     assert parts.fleet.host(host.id).state is State.INSTALLED
 
 
 async def test_deletes_encrypted_secrets_from_disk(parts: Parts) -> None:
     """After the operation, no page of the database or its log contains them."""
     await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     (operation,) = parts.store.read(operations.active)
     key = parts.store.read(lambda db: operations.key(db, operation.id))
     answer = parts.store.read(lambda db: operations.answer(db, operation.id))
@@ -466,20 +503,20 @@ async def test_a_host_without_an_answer_accepts_no_token(parts: Parts) -> None:
     host = await start_rebuild(parts)
     operation = parts.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    for token in (Secret(""), parts.installer_requests.tokens.script(operation)):
+    for token in (Secret(""), parts.provisioning.callbacks.installer_requests.tokens.script(operation)):
         with pytest.raises(MachineRefused):
-            parts.installer_requests.first_boot_script(host.id, token, "192.0.2.9")
+            parts.provisioning.callbacks.installer_requests.first_boot_script(host.id, token, "192.0.2.9")
 
 
 async def test_an_invalid_report_changes_nothing(parts: Parts) -> None:
     """Even with a valid token. The response has the error."""
     host = await start_rebuild(parts)
-    token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
+    token = token_in(await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9"))
     for body in (b"", b"[]", b'{"fqdn": 7}', b"\xff"):
         with pytest.raises(BadDocument):
-            await parts.installer_requests.reports.installed(host.id, token, body)
+            await parts.provisioning.callbacks.installer_requests.reports.installed(host.id, token, body)
         with pytest.raises(BadDocument):
-            await parts.installer_requests.reports.phoned_home(host.id, token, body)
+            await parts.provisioning.callbacks.installer_requests.reports.phoned_home(host.id, token, body)
     assert parts.fleet.host(host.id).state is State.INSTALLING
 
 
@@ -514,25 +551,27 @@ async def test_stores_the_reported_hardware(parts: Parts) -> None:
     """NICs from the first request, disks from the installer's report. Both are kept after the operation."""
     host = await start_rebuild(parts)
     assert parts.store.read(lambda db: hardware.get(db, host.id)) is None
-    token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
+    token = token_in(await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9"))
     asked = parts.store.read(lambda db: hardware.get(db, host.id))
     assert asked is not None
     assert (asked.hardware.product, asked.hardware.links) == ("NUC", (Link("enp2s0", MAC),))
     assert asked.hardware.disks is None
-    await parts.installer_requests.reports.installed(host.id, token, installed_report("/dev/nvme0n1"))
+    await parts.provisioning.callbacks.installer_requests.reports.installed(
+        host.id, token, installed_report("/dev/nvme0n1")
+    )
     (operation,) = parts.store.read(operations.active)
     await parts.operations.cancel(operation.id, "a test")
 
     for serial, known in (("G6", (Disk(device="/dev/nvme0n1"),)), ("another", None)):
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
-        await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
-        await parts.installer_requests.answer(posted(MAC, serial=serial), "192.0.2.9")
+        await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC, serial=serial), "192.0.2.9")
         kept = parts.store.read(lambda db: hardware.get(db, host.id))
         assert kept is not None
         assert kept.hardware.disks == known, "the disks of another machine are not its own"
         (operation,) = parts.store.read(operations.active)
         await parts.operations.cancel(operation.id, "a test")
-    await parts.host_registry.remove(host.id, "a test")
+    await parts.provisioning.registry.remove(host.id, "a test")
     assert parts.store.read(lambda db: hardware.get(db, host.id)) is None
 
 
@@ -545,13 +584,17 @@ async def test_reports_other_hardware_than_before(parts: Parts, monkeypatch: pyt
 
     host = await start_rebuild(parts)
     for memory, disks in ((32_029, ["/dev/sda"]), (15_893, ["/dev/sda", "/dev/sdb"])):
-        await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
-        token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
-        await parts.installer_requests.reports.installed(host.id, token, installed_report(*disks))
+        await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
+        token = token_in(
+            await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
+        )
+        await parts.provisioning.callbacks.installer_requests.reports.installed(
+            host.id, token, installed_report(*disks)
+        )
         report = json.loads(first_boot_report(host, "127.0.0.1"))
         assert told() == []
         body = json.dumps(report | {"memory_mib": memory}).encode()
-        await parts.installer_requests.reports.phoned_home(host.id, token, body)
+        await parts.provisioning.callbacks.installer_requests.reports.phoned_home(host.id, token, body)
         (operation,) = parts.store.read(operations.active)
         await parts.operations.cancel(operation.id, "a test")
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
@@ -563,9 +606,13 @@ async def test_reports_other_hardware_than_before(parts: Parts, monkeypatch: pyt
 async def test_only_the_first_report_sets_the_address(parts: Parts) -> None:
     """Later ones, also with other host keys, are only logged."""
     host = await start_rebuild(parts)
-    token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
-    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
-    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.66"))
+    token = token_in(await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9"))
+    await parts.provisioning.callbacks.installer_requests.reports.phoned_home(
+        host.id, token, first_boot_report(host, "192.0.2.21")
+    )
+    await parts.provisioning.callbacks.installer_requests.reports.phoned_home(
+        host.id, token, first_boot_report(host, "192.0.2.66")
+    )
     assert parts.fleet.host(host.id).ip == ip_address("192.0.2.21")
     assert parts.store.read(lambda db: hosts.host_keys(db, host.id)) == (HOST_KEY,)
 
@@ -574,19 +621,23 @@ async def test_only_the_first_report_sets_the_address(parts: Parts) -> None:
 async def test_the_first_boot_report_adds_missing_host_keys(parts: Parts, reported: bool) -> None:
     """If the installer's report was lost or had no valid key."""
     host = await start_rebuild(parts)
-    token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
+    token = token_in(await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9"))
     if reported:
-        await parts.installer_requests.reports.installed(host.id, token, installed_report("/dev/nvme0n1"))
+        await parts.provisioning.callbacks.installer_requests.reports.installed(
+            host.id, token, installed_report("/dev/nvme0n1")
+        )
         assert parts.fleet.host(host.id).state is State.INSTALLED
-    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
+    await parts.provisioning.callbacks.installer_requests.reports.phoned_home(
+        host.id, token, first_boot_report(host, "192.0.2.21")
+    )
     assert parts.store.read(lambda db: hosts.host_keys(db, host.id)) == (HOST_KEY,)
 
 
 async def test_limits_the_activity_rows_of_a_boot_loop(parts: Parts) -> None:
     """One per minute if a host boots from its local disk."""
-    await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    await parts.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     for _ in range(20):
-        await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+        await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
     assert await messages(parts) == ["192.0.2.9 fetched its boot script: local_disk"]
 
 
@@ -602,9 +653,9 @@ async def messages(parts: Parts) -> list[str]:
 
 async def test_the_local_disk_boots_without_waiting_for_the_database(parts: Parts) -> None:
     """The activity row is written later."""
-    host = await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    host = await parts.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with locked(parts.store.path):
-        assert ": nuc1 boots from its local disk" in await parts.boot_scripts.script(
+        assert ": nuc1 boots from its local disk" in await parts.provisioning.callbacks.boot_scripts.script(
             str(MAC), "192.0.2.9", None
         )
     assert parts.fleet.host(host.id).state is State.REGISTERED
@@ -614,12 +665,12 @@ async def test_the_local_disk_boots_without_waiting_for_the_database(parts: Part
 async def test_rejects_a_machine_without_waiting_for_the_database(parts: Parts) -> None:
     """With the usual response."""
     await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     with locked(parts.store.path):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.answer(posted(MAC), "192.0.2.10")
+            await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.10")
         with pytest.raises(MachineRefused):
-            await parts.boot_scripts.script("02:00:00:00:00:99", "192.0.2.11", None)
+            await parts.provisioning.callbacks.boot_scripts.script("02:00:00:00:00:99", "192.0.2.11", None)
     assert "192.0.2.10 requested an answer file again and was rejected" in (await messages(parts))[-1]
 
 
@@ -633,19 +684,22 @@ async def test_a_cancelled_operation_offers_nothing(
     host = await start_rebuild(world)
     operation = world.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    token, proof = world.installer_access.base_url(operation).rpartition("/")[2], bearer(world, host)
+    token, proof = (
+        world.baremetal.installer_access.base_url(operation).rpartition("/")[2],
+        bearer(world, host),
+    )
     if answered:
-        await world.installer_requests.answer(posted(MAC), "192.0.2.9", proof)
+        await world.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9", proof)
     with locked(world.store.path):
         with pytest.raises(StoreUnavailable, match="is not saved yet"):
             await world.operations.cancel(operation.id, "a test")
-        assert world.boot_policy.policy(MAC).boots is Boots.LOCAL_DISK
-        assert ": nuc1 boots from its local disk" in await world.boot_scripts.script(
+        assert world.baremetal.boot_policy.policy(MAC).boots is Boots.LOCAL_DISK
+        assert ": nuc1 boots from its local disk" in await world.provisioning.callbacks.boot_scripts.script(
             str(MAC), "192.0.2.9", None
         )
-        assert world.installer_access.find(token, "vmlinuz") is None
+        assert world.baremetal.installer_access.find(token, "vmlinuz") is None
         with pytest.raises(MachineRefused):
-            await world.installer_requests.answer(posted(MAC), "192.0.2.9", proof)
+            await world.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9", proof)
 
 
 # --- images of our own ---
@@ -684,13 +738,13 @@ def bearer(parts: Parts, host: Host) -> str:
     """The headers of the installer from the ISO of the host's operation."""
     operation = parts.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    url_token = parts.installer_access.base_url(operation).rpartition("/")[2]
+    url_token = parts.baremetal.installer_access.base_url(operation).rpartition("/")[2]
     return f"Bearer provd:{url_token.rpartition('-')[0]}"
 
 
 async def test_a_rebuild_needs_an_image(world: Parts) -> None:
     """The error says what to import."""
-    host = await world.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    host = await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(Conflict, match="provd image import"):
         await world.operations.start(host.id, Kind.REBUILD, "a test")
     assert world.fleet.host(host.id).state is State.REGISTERED
@@ -700,14 +754,14 @@ async def test_an_old_ipxe_gets_a_merged_initrd(world: Parts) -> None:
     """On UEFI, Debian 12's iPXE supports only one initrd."""
     await import_image(world)
     host = await start_rebuild(world, booted=False)
-    old = await world.boot_scripts.script(str(MAC), "192.0.2.9", OLD_IPXE)
-    new = await world.boot_scripts.script(str(MAC), "192.0.2.9", NEW_IPXE)
+    old = await world.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", OLD_IPXE)
+    new = await world.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", NEW_IPXE)
     assert "initrd ${base}/installer.img" in old
     assert "initrd ${base}/proxmox.iso proxmox.iso" in new
     operation = world.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    assert world.installer_access.base_url(operation) in old
-    assert await world.boot_scripts.script(str(MAC), "192.0.2.9", None) == old
+    assert world.baremetal.installer_access.base_url(operation) in old
+    assert await world.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None) == old
 
 
 async def test_an_active_rebuild_keeps_its_image(world: Parts) -> None:
@@ -730,9 +784,11 @@ async def test_a_mac_alone_gets_no_answer(world: Parts) -> None:
     host = await start_rebuild(world)
     for wrong in (None, "Bearer provd:1-00", "Basic x"):
         with pytest.raises(MachineRefused):
-            await world.installer_requests.answer(posted(MAC), "192.0.2.9", wrong)
+            await world.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9", wrong)
     assert world.fleet.host(host.id).state is State.PXE_BOOTED
-    answer = await world.installer_requests.answer(posted(MAC), "192.0.2.9", bearer(world, host))
+    answer = await world.provisioning.callbacks.installer_requests.answer(
+        posted(MAC), "192.0.2.9", bearer(world, host)
+    )
     assert b"[global]" in answer
     assert world.fleet.host(host.id).state is State.INSTALLING
 
@@ -740,7 +796,7 @@ async def test_a_mac_alone_gets_no_answer(world: Parts) -> None:
 async def test_too_little_memory_is_a_warning(world: Parts) -> None:
     """The limits were measured on other machines."""
     await import_image(world)
-    host = await world.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    host = await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     await world.store.write(lambda db: hosts.set_address(db, host.id, ip_address("192.0.2.9"), "an-id", 4096))
     await world.operations.start(host.id, Kind.REBUILD, "a test")
     messages = world.store.read(lambda db: activity.latest(db, 10, host_id=host.id))
@@ -749,23 +805,27 @@ async def test_too_little_memory_is_a_warning(world: Parts) -> None:
 
 async def test_an_unregistered_machine_gets_a_menu(world: Parts) -> None:
     """If configured. The menu can list the machine, but never install it."""
-    script = await world.boot_scripts.script(str(MAC), "192.0.2.9", OLD_IPXE)
+    script = await world.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", OLD_IPXE)
     assert "menu provd" in script
     assert "proxmox-start-auto-installer" not in script
-    assert "listed" in world.boot_scripts.hello(str(MAC), "192.0.2.9", "NUC, serial G6\n")
-    await world.trail.discovered_machines.write()
+    assert "listed" in world.provisioning.callbacks.boot_scripts.hello(
+        str(MAC), "192.0.2.9", "NUC, serial G6\n"
+    )
+    await world.baremetal.trail.discovered_machines.write()
     (seen,) = world.store.read(hosts.sightings)
     assert seen.via == "asks to be registered: NUC, serial G6\\n"
-    await world.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(MachineRefused):
-        world.boot_scripts.hello(str(MAC), "192.0.2.9", "again")
+        world.provisioning.callbacks.boot_scripts.hello(str(MAC), "192.0.2.9", "again")
 
 
 async def test_a_host_can_select_how_it_leaves_ipxe(world: Parts) -> None:
     """With `sanboot`, iPXE starts the disk itself."""
     options = HostOptions(local_boot=LocalBoot.SANBOOT)
-    await world.host_registry.register(HostDefinition(mac=MAC, server_type="nuc", options=options), "a test")
-    script = await world.boot_scripts.script(str(MAC), "192.0.2.9", NEW_IPXE)
+    await world.provisioning.registry.register(
+        HostDefinition(mac=MAC, server_type="nuc", options=options), "a test"
+    )
+    script = await world.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", NEW_IPXE)
     assert script.index("sanboot") < script.index("exit 1")
 
 
@@ -774,7 +834,7 @@ async def test_a_host_can_select_how_it_leaves_ipxe(world: Parts) -> None:
 
 def what_boots(parts: Parts, host: Host) -> set[Boots | None]:
     """By DHCP and by the rule for scripts and images."""
-    return {parts.boot_policy.policy(MAC).boots, parts.fleet.boots(parts.fleet.host(host.id))}
+    return {parts.baremetal.boot_policy.policy(MAC).boots, parts.fleet.boots(parts.fleet.host(host.id))}
 
 
 @pytest.mark.parametrize("booted", [False, True])
@@ -802,19 +862,21 @@ async def test_no_installer_after_the_end_of_the_offer(
     assert what_boots(parts, host) == {Boots.INSTALLER}
     await parts.store.write(lambda db: db.execute(f"UPDATE hosts SET {change}"))
     assert what_boots(parts, host) == {Boots.LOCAL_DISK}
-    assert "auto-installer" not in await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    assert "auto-installer" not in await parts.provisioning.callbacks.boot_scripts.script(
+        str(MAC), "192.0.2.9", None
+    )
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is (State.PXE_BOOTED if booted else State.PXE_READY)
 
 
 async def test_an_answer_is_not_repeated_if_the_clock_was_set_back(parts: Parts) -> None:
     host = await start_rebuild(parts)
-    await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+    await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     later = timestamp(now() + timedelta(days=1))
     await parts.store.write(lambda db: db.execute("UPDATE operations SET answered_at = ?", (later,)))
     with pytest.raises(MachineRefused):
-        await parts.installer_requests.answer(posted(MAC), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(posted(MAC), "192.0.2.9")
     assert parts.fleet.host(host.id).state is State.INSTALLING
 
 
@@ -830,7 +892,7 @@ async def test_a_restart_does_not_extend_the_offer(tmp_path: Path) -> None:
         parts.operations.resume()
         await trio.testing.wait_all_tasks_blocked()
         assert parts.fleet.host(host.id).armed_until == host.armed_until
-        assert parts.deadlines.due(host) <= host.armed_until
+        assert parts.baremetal.deadlines.due(host) <= host.armed_until
 
 
 async def test_the_live_system_can_end_the_operation(world: Parts, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -839,48 +901,56 @@ async def test_the_live_system_can_end_the_operation(world: Parts, monkeypatch: 
     host = await start_rebuild(world)
     operation = world.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    token = world.installer_access.live_token(operation.id)
+    token = world.baremetal.installer_access.live_token(operation.id)
     for wrong, kind in ((Secret("guess"), "failed"), (token, "unknown")):
         with pytest.raises(MachineRefused):
-            await world.live_reports.report(host.id, wrong, kind, b"")
+            await world.provisioning.callbacks.live_reports.report(host.id, wrong, kind, b"")
     with monkeypatch.context() as other_machine:
         other_machine.setattr(MachineIdentity, "foreign_sender", lambda *_: Mac("02:00:00:00:00:66"))
         with pytest.raises(MachineRefused):
-            await world.live_reports.report(host.id, token, "failed", b"a lie", "192.0.2.66")
-    await world.live_reports.report(host.id, token, "progress", b"Memory: 10 %")
+            await world.provisioning.callbacks.live_reports.report(
+                host.id, token, "failed", b"a lie", "192.0.2.66"
+            )
+    await world.provisioning.callbacks.live_reports.report(host.id, token, "progress", b"Memory: 10 %")
     assert world.fleet.host(host.id).state is State.PXE_BOOTED
-    await world.live_reports.report(host.id, token, "failed", b"Memory error at 1 GiB")
+    await world.provisioning.callbacks.live_reports.report(host.id, token, "failed", b"Memory error at 1 GiB")
     over = world.store.read(lambda db: operations.get(db, operation.id))
     assert over.reason.cause == "Memory error at 1 GiB"
     assert world.fleet.boots(world.fleet.host(host.id)) is Boots.LOCAL_DISK
     with pytest.raises(MachineRefused):
-        await world.live_reports.report(host.id, token, "progress", b"late")
+        await world.provisioning.callbacks.live_reports.report(host.id, token, "progress", b"late")
 
 
 async def test_a_hardware_test_runs_in_the_live_system(world: Parts) -> None:
     """Whatever boot loader starts it, and however often. The installer is offered for longer."""
     await import_image(world)
-    directory = world.image_jobs.library.files.of("pve-9.2-1")
+    directory = world.baremetal.image_jobs.library.files.of("pve-9.2-1")
     directory.mkdir(parents=True)
     for name in ("vmlinuz", "initrd.img", "proxmox.iso", DRIVERS):
         (directory / name).write_bytes(name.encode().ljust(10_000))
     ends = []
     for number, minutes in ((1, 0), (2, 60)):
         mac = Mac(f"02:00:00:00:00:0{number}")
-        host = await world.host_registry.register(HostDefinition(mac=mac, server_type="nuc"), "a test")
-        options = OperationOptions(test_minutes=minutes)
+        host = await world.provisioning.registry.register(
+            HostDefinition(mac=mac, server_type="nuc"), "a test"
+        )
+        options = RebuildOptions(test_minutes=minutes)
         operation = await world.operations.start(host.id, Kind.REBUILD, "a test", options)
         armed_until = world.fleet.host(host.id).armed_until
         assert armed_until is not None
         ends.append(armed_until)
     assert ends[1] - ends[0] > timedelta(minutes=60)
     for _ in range(2):
-        assert "live.img" in await world.boot_scripts.script(str(mac), "192.0.2.9", None)
-        assert "live.img" in await world.boot_scripts.grub_script(str(mac), "192.0.2.9")
-    if world.installer_access.live_system.problem:
+        assert "live.img" in await world.provisioning.callbacks.boot_scripts.script(
+            str(mac), "192.0.2.9", None
+        )
+        assert "live.img" in await world.provisioning.callbacks.boot_scripts.grub_script(
+            str(mac), "192.0.2.9"
+        )
+    if world.baremetal.installer_access.live_system.problem:
         return
-    served = world.installer_access.find(
-        world.installer_access.base_url(operation).rpartition("/")[2], "live.img"
+    served = world.baremetal.installer_access.find(
+        world.baremetal.installer_access.base_url(operation).rpartition("/")[2], "live.img"
     )
     assert served is not None
     settings = served.file.parts[-1]
@@ -891,18 +961,18 @@ async def test_a_hardware_test_runs_in_the_live_system(world: Parts) -> None:
 
 async def test_a_hardware_test_that_provd_cannot_offer(world: Parts) -> None:
     """The rebuild does not start without it."""
-    host = await world.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    host = await world.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(Invalid, match="between 0 and 1440"):
-        await world.rebuild_starter.check(host.id, RebuildRequest(test_minutes=-1))
-    world.installer_access.live_system = LiveSystem(
+        await world.provisioning.rebuild_starter.check(host.id, RebuildRequest(test_minutes=-1))
+    world.baremetal.installer_access.live_system = LiveSystem(
         b"archive", tools={"provd/bin/smartctl": Path("/bin/true")}
     )
     with pytest.raises(Conflict, match="memtester missing"):
-        await world.rebuild_starter.check(host.id, RebuildRequest(test_minutes=10))
+        await world.provisioning.rebuild_starter.check(host.id, RebuildRequest(test_minutes=10))
 
 
 async def test_no_hardware_test_with_another_web_server(parts: Parts) -> None:
     """It does not have the live system."""
-    host = await parts.host_registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
+    host = await parts.provisioning.registry.register(HostDefinition(mac=MAC, server_type="nuc"), "a test")
     with pytest.raises(Conflict, match="machines download their installer from"):
-        await parts.rebuild_starter.check(host.id, RebuildRequest(test_minutes=10))
+        await parts.provisioning.rebuild_starter.check(host.id, RebuildRequest(test_minutes=10))

@@ -55,10 +55,10 @@ async def test_installs_a_backup_server(
     parts: Parts, tmp_path: Path, server_type: str, options: HostOptions
 ) -> None:
     """From the default image of this product. It does not join the cluster and has no profile."""
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type=server_type, options=options), "a test"
     )
-    library = parts.image_jobs.library
+    library = parts.baremetal.image_jobs.library
     await library.import_iso(make_iso(tmp_path / "pve.iso"), by="a test")
     with pytest.raises(Conflict, match="import an ISO of Proxmox Backup Server"):
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
@@ -71,13 +71,15 @@ async def test_installs_a_backup_server(
     assert default.product == "pve"
 
     await parts.operations.start(host.id, Kind.REBUILD, "a test")
-    await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
     with pytest.raises(MachineRefused, match="'pve' instead of pbs"):
-        await parts.installer_requests.answer(request("pve", "9.2"), "192.0.2.9")
+        await parts.provisioning.callbacks.installer_requests.answer(request("pve", "9.2"), "192.0.2.9")
     answer = tomllib.loads(
-        (await parts.installer_requests.answer(request("pbs", "4.2"), "192.0.2.9")).decode()
+        (
+            await parts.provisioning.callbacks.installer_requests.answer(request("pbs", "4.2"), "192.0.2.9")
+        ).decode()
     )
     assert "auth-token" not in answer["post-installation-webhook"]
     assert answer["disk-setup"]["disk-list"] == ["/dev/nvme0n1"]
 
-    assert not parts.cluster_access.joins(host)
+    assert not parts.proxmox.access.joins(host)

@@ -34,11 +34,11 @@ async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
 async def test_new_options_replace_all_old_ones(parts: Parts) -> None:
     """The activity log has the user."""
     first = HostOptions(mailto="ops@example.org", discovery=Discovery.BOOT_SERVER)
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=Mac("02:00:00:00:00:01"), server_type="nuc", options=first), "a test"
     )
     wishes = HostOptions(local_boot=LocalBoot.SANBOOT, loader="ipxe.efi")
-    changed = await parts.host_registry.configure(host.id, wishes, "somebody")
+    changed = await parts.provisioning.registry.configure(host.id, wishes, "somebody")
     assert changed.options == parts.fleet.host(host.id).options == wishes
     [line] = parts.store.read(lambda db: activity.latest(db, 1))
     assert (line.event, line.message) == ("host.configured", "options changed by somebody")
@@ -46,11 +46,13 @@ async def test_new_options_replace_all_old_ones(parts: Parts) -> None:
 
 async def test_rejects_invalid_options(parts: Parts) -> None:
     """For example a mirror with one disk. The host keeps its options."""
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=Mac("02:00:00:00:00:01"), server_type="nuc"), "a test"
     )
     with pytest.raises(Invalid):
-        await parts.host_registry.configure(host.id, HostOptions(filesystem="zfs", raid="raid1"), "somebody")
+        await parts.provisioning.registry.configure(
+            host.id, HostOptions(filesystem="zfs", raid="raid1"), "somebody"
+        )
     assert parts.fleet.host(host.id).options == HostOptions()
 
 
@@ -59,7 +61,9 @@ async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
 
     async def register(number: int) -> Host:
         mac = Mac(f"02:00:00:00:00:0{number}")
-        return await parts.host_registry.register(HostDefinition(mac=mac, server_type="rack"), "a test")
+        return await parts.provisioning.registry.register(
+            HostDefinition(mac=mac, server_type="rack"), "a test"
+        )
 
     registered = [await register(number) for number in (1, 2)]
     addresses = [host.options.address for host in registered]
@@ -69,6 +73,6 @@ async def test_new_hosts_get_static_addresses(parts: Parts) -> None:
     options = HostOptions(mailto="me@example.org")
     definition = HostDefinition(mac=registered[1].mac, server_type="rack", options=options)
     changed = await parts.fleet.change(
-        lambda change: parts.host_registry.update(change, registered[1], definition, "a test")
+        lambda change: parts.provisioning.registry.update(change, registered[1], definition, "a test")
     )
     assert changed.options == evolve(options, address=addresses[1])

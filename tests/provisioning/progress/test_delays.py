@@ -5,13 +5,13 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from attrs import evolve
 
+from provd.baremetal.progress.timeline import MILESTONES
 from provd.baremetal.pxe.boot_progress import Heard, Missing, PresentBoot, Station
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import SETTLED, State
-from provd.operations.progress.timeline import MILESTONES
-from provd.operations.progress.usual_times import Usual
 from provd.provisioning.progress.delays import Evidence, judge
+from provd.provisioning.progress.usual_times import Usual
 from provd.store.cluster.departures import LockHolder
 
 START = datetime(2026, 3, 1, 14, 2, tzinfo=UTC)

@@ -6,21 +6,22 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 import pytest
 from attrs import evolve
 
+from cluster.join.test_match_versions import context as context
 from deploy.lab.machine.packages import FIRST_KERNEL, NEW_KERNEL
-from host_os.apt.test_match_versions import context as context
+from provd.cluster.join import match_versions
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.domain.updates.packages import Package, Running, UpdateReport, Updates
 from provd.domain.updates.rollout import Rollout
 from provd.domain.updates.schedule import STARTED_BY
-from provd.host_os.apt import match_versions
 from provd.host_os.next_boot.facts import NextBoot
 from provd.provisioning.rebuild.steps import set_up
 from provd.recovery.repair.operation import REPAIR
 from provd.store import steps
 from provd.store.database import now
 from provd.store.updates import pending
+from provd.updates.checks import NodeChecks
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.pending import PendingUpdates
 from provd.updates.start import UpdateStarter
@@ -77,7 +78,7 @@ async def test_a_restart_that_was_withdrawn_says_nothing_about_the_kernel(contex
 
 async def test_a_scheduled_update_that_has_begun_does_not_install_it(context, monkeypatch):
     await end_trial(context, is_scheduled=True)
-    context.services.node_checks = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
+    context.services[NodeChecks] = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
     monkeypatch.setattr(packages, "read_updates", AsyncMock(return_value=evolve(OLD, packages=(BAD,))))
     with pytest.raises(UpdateFailed, match="did not work on pve1"):
         await packages.INSTALL_UPDATES.do(context)

@@ -14,6 +14,7 @@ from baremetal.images.iso_maker import make_iso
 from example_config import example_config
 from provd.baremetal.images.drivers import DRIVERS
 from provd.baremetal.live_system.system import build_system
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.domain.activity import Event
 from provd.domain.baremetal.hardware import Disk, Hardware
 from provd.domain.baremetal.identity import parse_label
@@ -22,7 +23,6 @@ from provd.domain.baremetal.wipe import DiskState
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
 from provd.domain.operations import Operation
-from provd.operations.progress.deadlines import HostDeadlines
 from provd.provisioning.hosts.register import HostDefinition
 from provd.provisioning.wipe import disks as wipe
 from provd.provisioning.wipe.start import WipeRequest
@@ -52,18 +52,20 @@ async def parts(tmp_path: Path) -> AsyncIterator[Parts]:
     """With an image that can start the live system."""
     config = example_config(tmp_path, server_types=SERVER_TYPES)
     async with open_parts(evolve(config, proxmox=evolve(config.proxmox, installer_url="")), {}) as parts:
-        library = parts.image_jobs.library
+        library = parts.baremetal.image_jobs.library
         image = await library.import_iso(make_iso(tmp_path / "pve.iso"), by="a test")
         (library.files.of(image.name) / DRIVERS).write_bytes(b"drivers")
         yield parts
 
 
 async def begin(parts: Parts) -> tuple[Host, Operation]:
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="compute", hostname="pve1", serial=parse_label("G6TN1234")),
         "a test",
     )
-    return host, await parts.wipe_starter.start(host.id, WipeRequest(hostname="pve1", force=True), "a test")
+    return host, await parts.provisioning.wipe_starter.start(
+        host.id, WipeRequest(hostname="pve1", force=True), "a test"
+    )
 
 
 async def ask(
@@ -97,24 +99,28 @@ async def order(parts: Parts, operation: Operation, disks: Mapping[str, str] = O
 
 async def report(parts: Parts, operation: Operation, kind: str, body: str) -> str:
     assert operation.host_id is not None
-    token = parts.installer_access.live_token(operation.id)
-    return await parts.live_reports.report(operation.host_id, token, kind, body.encode(), "192.0.2.9")
+    token = parts.baremetal.installer_access.live_token(operation.id)
+    return await parts.provisioning.callbacks.live_reports.report(
+        operation.host_id, token, kind, body.encode(), "192.0.2.9"
+    )
 
 
 async def test_disks_are_erased_by_one_start_of_the_right_machine(parts: Parts) -> None:
     """The order can be sent again to the same start. Afterwards the machine boots its local disk."""
     _, operation = await begin(parts)
-    assert "live.img" in await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    assert "live.img" in await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
     with pytest.raises(MachineRefused):
         await ask(parts, operation, serial="ANOTHER-1")
     with pytest.raises(MachineRefused):
         await report(parts, operation, "erasing", "sda erased 100 overwrite")
     assert await ask(parts, operation) == "wait\n"
-    await parts.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
+    await parts.provisioning.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
     assert await order(parts, operation) == await ask(parts, operation) == "erase sda\n"
     with pytest.raises(MachineRefused):
         await ask(parts, operation, boot="2")
-    assert "live.img" not in await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
+    assert "live.img" not in await parts.provisioning.callbacks.boot_scripts.script(
+        str(MAC), "192.0.2.9", None
+    )
     await report(parts, operation, "erasing", "sda erasing 10 overwrite")
     with pytest.raises(MachineRefused):
         await ask(parts, operation)
@@ -122,14 +128,14 @@ async def test_disks_are_erased_by_one_start_of_the_right_machine(parts: Parts) 
 
 async def test_disks_with_the_same_serial_number_are_selected_separately(parts: Parts) -> None:
     """Each has its own box on the page."""
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="compute", hostname="pve1"), "a test"
     )
     disks = [Disk(device=f"/dev/sd{one}", serial="0000", wwn=f"0x{one}", wwn_id=f"0x{one}") for one in "ab"]
     known = Hardware(identity="", product="", installer=(9, 2), links=(), disks=tuple(disks))
     await parts.fleet.change(lambda change: hardware.keep(change.db, host.id, known, change.at))
     request = WipeRequest(hostname="pve1", force=True, disks=("0xa",))
-    operation = await parts.wipe_starter.start(host.id, request, "a test")
+    operation = await parts.provisioning.wipe_starter.start(host.id, request, "a test")
     found = parts.store.read(lambda db: wipes.get(db, operation.id))
     assert [disk.state for disk in found.disks] == [DiskState.WAITING, DiskState.KEPT]
 
@@ -139,7 +145,7 @@ async def test_the_order_is_not_repeated_for_other_disks(parts: Parts) -> None:
     _, operation = await begin(parts)
     before = {"/dev/sda": "OLD", "/dev/sdb": "KEEP"}
     await ask(parts, operation, disks=before)
-    await parts.wipe_starter.select_disks(operation.id, "pve1", ["OLD"], "a test")
+    await parts.provisioning.wipe_starter.select_disks(operation.id, "pve1", ["OLD"], "a test")
     assert await order(parts, operation, before) == "erase sda\n"
     with pytest.raises(MachineRefused):
         await ask(parts, operation, disks={"/dev/sda": "KEEP", "/dev/sdb": "OLD"})
@@ -154,7 +160,7 @@ async def test_a_machine_that_reports_is_not_reset(parts: Parts) -> None:
     with trio.fail_after(TIMEOUT):
         while parts.fleet.starting:
             await parts.fleet.change_signal.next().wait()
-    await parts.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
+    await parts.provisioning.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
     parts.fleet.starting.add(host.id)
     assert await ask(parts, operation) == "wait\n"
     parts.fleet.starting.clear()
@@ -175,11 +181,11 @@ async def test_a_restart_ends_the_wipe(parts: Parts, monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(wipe, "RESTARTED_FOR", timedelta())
     host, operation = await begin(parts)
     await ask(parts, operation)
-    await parts.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
+    await parts.provisioning.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
     await order(parts, operation)
     await report(parts, operation, "erasing", "sda erasing 10 overwrite")
     await trio.testing.wait_all_tasks_blocked()
-    parts.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
+    parts.baremetal.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asked for a boot server"))
     await parts.fleet.write_pending()
 
     await parts.fleet.found(host.id, lambda db: operations.get(db, operation.id).outcome)

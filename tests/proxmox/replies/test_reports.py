@@ -10,6 +10,7 @@ from fake_root import FakeRoot
 from provd.admin.self_backup.nodes import list_copies, put_copy
 from provd.baremetal.installer.log import EXITED, MAIN, parse_log
 from provd.cluster.create.commands import parse_created
+from provd.cluster.drain.restart import Restart
 from provd.domain.errors import OutsideFailed
 from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_updates
@@ -23,7 +24,6 @@ from provd.proxmox.read.survey_parse import parse_ceph_nodes
 from provd.recovery.replace.corosync_key import uses_key
 from provd.system.ssh import Completed
 from provd.updates.kernel_trial import read_trial
-from provd.updates.restart import Restart
 
 TOKEN = {"full-tokenid": "provd@pve!read", "value": "00000000-0000-4000-8000-000000000000"}
 FINGERPRINT = "sha256 Fingerprint=" + ":".join(["AB"] * 32)

@@ -5,14 +5,14 @@ from datetime import UTC, datetime
 import pytest
 from attrs import evolve
 
+from provd.cluster.rescued_guests import storage_route
+from provd.cluster.rescued_guests.devices import HomeNode, is_same_guest, returned_devices
+from provd.cluster.rescued_guests.observe import HomeObservation, _has_disks
 from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.migration import Migration
 from provd.domain.recovery.failback import OldVolume, RescuedGuest
 from provd.proxmox.read.guest_config import GuestConfig
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
-from provd.recovery.failback import storage_route
-from provd.recovery.failback.collect import HomeObservation, _has_disks
-from provd.recovery.failback.devices import HomeNode, is_same_guest, returned_devices
 
 AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
 PHOTOS = ("mp0", f"{OLD},mp=/photos")

@@ -1,8 +1,8 @@
 """The script that changes the disks and devices of a returned guest."""
 
 from fake_root import FakeRoot
+from provd.cluster.rescued_guests.commands import refit_command
 from provd.proxmox.read.guests import read_guests
-from provd.recovery.failback.commands import refit_command
 
 CONFIG, SETTINGS = "etc/pve/nodes/pve3/lxc/101.conf", "rootfs: slow:vm-101-disk-0\n"
 

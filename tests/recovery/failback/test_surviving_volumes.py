@@ -6,7 +6,7 @@ from attrs import evolve
 from cluster.dead_node.test_guests import lab  # noqa: F401
 from fake_root import FakeRoot
 from provd.cluster.old_volumes.rename_command import rename_command
-from provd.recovery.failback import commands, storage_route
+from provd.cluster.rescued_guests import commands, storage_route
 from provisioning.preflight.test_checks import cluster
 from recovery.failback.test_plan import HOME, OLD, PHOTOS, STORAGES, given, rescued, stored
 

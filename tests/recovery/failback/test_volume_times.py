@@ -2,9 +2,9 @@
 
 import pytest
 
+from provd.cluster.rescued_guests.commands import read_times
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.guests import StorageDefinition
-from provd.recovery.failback.commands import read_times
 from provd.system.ssh import Completed
 
 

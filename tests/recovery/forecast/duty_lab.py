@@ -114,7 +114,7 @@ async def lab(clock, parts, monkeypatch):
     monkeypatch.setattr(NodeWatch, "look", noting("nodes"))
     monkeypatch.setattr(ClusterMonitor, "look", noting("survey"))
     monkeypatch.setattr(ServerRecorder, "read_now", noting("servers"))
-    parts.forecasts.look = lab.look
+    parts.recovery.forecasts.look = lab.look
     lab.hosts = {f"pve{one}": await register(parts, f"pve{one}", one) for one in (1, 2)}
     await lab.contacts()
     return lab

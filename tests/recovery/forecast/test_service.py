@@ -10,13 +10,13 @@ from trio.testing import wait_all_tasks_blocked
 
 from duty_clock import clock as clock
 from provd.cli.recovery import forecast
+from provd.cluster.connect.forget import forget_cluster
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.domain.lifecycle import State
 from provd.domain.recovery.forecast.result import Effect, Origin, Severity
 from provd.host_os.config_backup.daily import DailyConfigBackups
-from provd.provisioning.add.create_cluster import forget_cluster
 from provd.recovery.forecast.service import FORECAST
 from provd.store import hosts
 from provd.store.background_jobs.scheduler import run_background_job
@@ -68,7 +68,7 @@ async def test_new_guests_are_checked_soon_but_not_all_day(lab, clock, nursery):
     await lab.check()
     serve(lab, nursery)
     await lab.has(guest(NOTHING))
-    assert "100 web came there" in lab.parts.forecasts.current()[0].problem
+    assert "100 web came there" in lab.parts.recovery.forecasts.current()[0].problem
     await clock.run(20 * MINUTE, 20)
     assert (await lab.call("GET", "forecast"))["risk"] == "loss"
     for vmid in range(101, 148):
@@ -92,14 +92,14 @@ async def test_an_operation_ends_a_round_and_causes_another(lab, clock, nursery)
     assert "--last" in (await lab.call("POST", "check", 409))["detail"]
     await clock.run(1.5 * DAY, 8)
     assert lab.rounds == 3
-    assert "the last result is of" in lab.parts.forecasts.current()[0].problem
+    assert "the last result is of" in lab.parts.recovery.forecasts.current()[0].problem
 
 
 async def test_those_who_wait_share_the_next_round(lab, clock):
     lab.gate = trio.Event()
     async with trio.open_nursery() as checks:
         for _ in range(4):
-            checks.start_soon(lab.parts.forecasts.check)
+            checks.start_soon(lab.parts.recovery.forecasts.check)
             await wait_all_tasks_blocked()
         lab.gate.set()
     assert lab.rounds == 2
@@ -132,12 +132,12 @@ async def test_removed_nodes_and_a_former_cluster_go(lab, clock):
     await lab.check(guest(NOTHING))
     await lab.call("PUT", "expendable/100")
     await lab.parts.store.write(lambda db: hosts.remove(db, lab.hosts["pve2"].id))
-    assert "provd cluster import" in lab.parts.forecasts.current()[1].problem
+    assert "provd cluster import" in lab.parts.recovery.forecasts.current()[1].problem
     assert "provd cluster import" in (await lab.call("GET", "forecast"))["gaps"][0]["advice"]
     await lab.contacts(pve2=Contact.UNLISTED)
-    assert [one.node for one in lab.parts.forecasts.current()] == ["pve1"]
+    assert [one.node for one in lab.parts.recovery.forecasts.current()] == ["pve1"]
     await lab.parts.fleet.change(lambda change: forget_cluster(change, ""))
-    assert (lab.parts.store.read(forecasts.everyone), lab.parts.forecasts.marks()) == ({}, ())
+    assert (lab.parts.store.read(forecasts.everyone), lab.parts.recovery.forecasts.marks()) == ({}, ())
 
 
 @pytest.mark.parametrize(
@@ -155,7 +155,7 @@ async def test_only_worse_is_news(lab, clock, origins, messages):
     """Between the rounds, the guests migrate, and the service starts again."""
     for number, origin in enumerate(origins):
         await lab.has(*(guest(origin, vmid=one, node=f"pve{1 + number % 2}") for one in (100, 101)))
-        await evolve(lab.parts.forecasts).check()
+        await evolve(lab.parts.recovery.forecasts).check()
         await clock.run(DAY)
     assert len(lab.said()) == messages
 
@@ -187,7 +187,7 @@ async def test_saving_that_hangs_does_not_prevent_a_result(lab, clock, nursery, 
     monkeypatch.setattr(DailyConfigBackups, "catch_up", hang)
     serve(lab, nursery)
     await clock.run(10 * MINUTE, 10)
-    assert [one.problem for one in lab.parts.forecasts.current()] == ["", ""]
+    assert [one.problem for one in lab.parts.recovery.forecasts.current()] == ["", ""]
 
 
 async def test_a_gap_shows_but_is_no_trouble_of_provd(lab, clock):

@@ -275,5 +275,5 @@ async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volum
 
 
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
-    own = await read_own_facts(parts.recovery.copies, Probe(Mock()), ["pve1"])
+    own = await read_own_facts(parts.admin.self_backup.copies, Probe(Mock()), ["pve1"])
     assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)

@@ -9,6 +9,8 @@ from fake_root import FakeRoot
 from provd.cluster.guests import move_config
 from provd.cluster.guests.restore_volumes import recipe
 from provd.cluster.guests.restore_volumes.slots import backup_of
+from provd.cluster.rescued_guests import observe as collect
+from provd.cluster.rescued_guests import storage_route
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
 from provd.domain.recovery.rescue import RescueRequest
@@ -16,7 +18,6 @@ from provd.proxmox.commands.leave import migrate_command
 from provd.proxmox.read import backups, guests
 from provd.proxmox.read.migrations import _container
 from provd.proxmox.read.probe import Probe
-from provd.recovery.failback import collect, storage_route
 from provd.recovery.rescue.decide import decide
 from recovery.failback.test_plan import HOME, given, rescued, stored
 from recovery.rescue.test_rescue_plan import LOCAL, ON_NAS, facts, guest, rows

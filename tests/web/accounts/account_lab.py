@@ -90,7 +90,7 @@ class Lab:
     async def history(self, event: Event, count: int) -> list[str]:
         """Waits until there are `count` rows."""
         while True:
-            changed = self.parts.change_signal.next()
+            changed = self.parts.fleet.change_signal.next()
             rows = self.parts.store.read(lambda db: activity.after(db, 0, 1000))
             if len(found := [row.message for row in rows if row.event == event]) >= count:
                 return found
@@ -116,7 +116,7 @@ async def started(directory: Path, cluster: Cluster, fingerprint: str) -> AsyncI
     file.write_text(re.sub(r"existing_node: .*\n.*", named if fingerprint else "", file.read_text()))
     config = load_config(file, {"STATE_DIRECTORY": str(directory / "state")})
     async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
-        await first_access.follow_configured_cluster(parts.fleet, parts.cluster_connection)
+        await first_access.follow_configured_cluster(parts.fleet, parts.proxmox.connection)
         nursery.start_soon(parts.fleet.serve)
         yield parts
         nursery.cancel_scope.cancel()
@@ -140,7 +140,7 @@ async def open_lab(directory: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIte
     ):
         with cluster.edit() as state:
             state.accounts[ANNA] = Account(password=ANNAS_PASSWORD)
-        await parts.cluster_connection.member(PASSWORD)
+        await parts.proxmox.connection.member(PASSWORD)
         readings = {f"pve{number}": Reading(contact=Contact.ONLINE) for number in (1, 2, 3)}
         await parts.store.write(lambda db: node_readings.replace_all(db, readings))
         logins.clear()

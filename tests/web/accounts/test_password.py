@@ -82,7 +82,7 @@ async def test_explains_an_openid_realm(lab):
 
 
 async def test_a_ticket_is_not_a_password(lab):
-    login = AccountLogin(lab.parts.cluster_connection, lab.parts.store)
+    login = AccountLogin(lab.parts.proxmox.connection, lab.parts.store)
     ticket = await login.request_ticket(login.nodes()[0], "root@pam", PASSWORD)
     assert (await lab.browser().sign_in(password=ticket.ticket)).status_code == 401
 
@@ -187,7 +187,7 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.browser().sign_in()
     assert lab.logins == [("pve2", "root@pam")]
-    assert [one.name for one in AccountLogin(lab.parts.cluster_connection, lab.parts.store).nodes()] == asked
+    assert [one.name for one in AccountLogin(lab.parts.proxmox.connection, lab.parts.store).nodes()] == asked
 
 
 @pytest.mark.parametrize("user", ["anna", "nobody"])

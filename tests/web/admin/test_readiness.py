@@ -70,7 +70,7 @@ async def test_discovered_and_registered_machines(parts: Parts) -> None:
     assert "None discovered" in (await items(parts))["Machines"]["message"]
     await sighted(parts, MAC, "192.0.2.7", "PXE")
     assert (await items(parts))["Machines"]["message"] == "1 discovered, none registered."
-    await parts.host_registry.ignore(MAC, True, "a test")
+    await parts.provisioning.registry.ignore(MAC, True, "a test")
     assert "None discovered" in (await items(parts))["Machines"]["message"]
     await register(parts, "pve1")
     assert (await items(parts))["Machines"]["result"] == "ok"
@@ -90,7 +90,7 @@ async def test_the_cluster_is_unknown_until_the_first_check(parts: Parts) -> Non
     access = cluster_access(parts.config.proxmox, parts.store, token=token)
     watched = evolve(parts, cluster_access=access)
     assert cluster(watched).result == "unknown"
-    parts.cluster_monitor.last = snapshot_of("pve1", "pve2")
+    parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
     assert cluster(watched).result == "ok"
     assert cluster(watched).message == "lab: 2 nodes, quorate."
 
@@ -165,13 +165,13 @@ async def test_missing_ipxe_builds_are_a_problem(parts: Parts, tmp_path: Path) -
 async def test_problems(parts: Parts) -> None:
     """The worst finding of the cluster, invalid server types, and inventory errors."""
     bad = blocked("quorum", "The cluster has no quorum.", advice="Start pve2.")
-    parts.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[bad])
+    parts.monitoring.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[bad])
     parts.server_types.path.write_text("server_types: {compute: {boot_dsk: x}}")
     assert not parts.server_types.reload()
     found = await items(parts)
     assert (found["Cluster"]["result"], found["Cluster"]["advice"]) == ("blocked", "Start pve2.")
     assert found["Server types"]["result"] == "blocked"
-    parts.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[])
+    parts.monitoring.cluster_monitor.last = ClusterReport(at=NOW, survey=None, failure="", checks=[])
     assert (await items(parts))["Cluster"]["result"] == "ok"
 
 

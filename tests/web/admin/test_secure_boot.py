@@ -20,7 +20,7 @@ TABLE_ENTRY = 0x98 + 144
 def message_for(shim, parts, directory):
     (directory / SHIM).write_bytes(shim)
     (directory / GRUB).write_bytes(program())
-    parts.boot.use_signed_loaders(directory)
+    parts.baremetal.boot.use_signed_loaders(directory)
     config = evolve(parts.config, pxe=evolve(parts.config.pxe, enabled=True))
     return secure_boot(evolve(parts, config=config)).message
 

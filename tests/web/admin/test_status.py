@@ -26,7 +26,7 @@ async def test_status(parts: Parts) -> None:
     assert found["hosts"] == dict.fromkeys(State, 0)
     assert found["operations"] == []
     await register(parts, "pve1")
-    await parts.recovery.copies.decline("a test")
+    await parts.admin.self_backup.copies.decline("a test")
     found = await (await get(parts, "/api/status")).get_json()
     assert (found["result"], found["problems"], found["hosts"]["registered"]) == ("ok", [], 1)
 
@@ -39,7 +39,7 @@ async def test_health(parts: Parts) -> None:
         return response.status_code, await response.get_json()
 
     assert await health() == (200, {"status": "ok", "problems": []})
-    parts.background_checks.public_url = warning("server.public_url", "http://x does not respond.")
+    parts.admin.background_checks.public_url = warning("server.public_url", "http://x does not respond.")
     assert await health() == (200, {"status": "warning", "problems": ["Public URL"]})
     with patch("shutil.disk_usage", return_value=SimpleNamespace(free=1000)):
         assert await health() == (503, {"status": "blocked", "problems": ["Disk", "Public URL"]})
@@ -62,7 +62,7 @@ async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
     """The history has a row from a clock that was ahead."""
     row = NewActivity(event=Event.SETTINGS_CHANGED, message="changed")
     await parts.fleet.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
-    checks = parts.background_checks
+    checks = parts.admin.background_checks
     for ahead, count in ((3600, 1), (0, 0)):
         checks.clock, checks.clock_compared_at = judge_clock(ahead, "the cluster"), now()
         status = status_view(parts)

@@ -41,7 +41,7 @@ async def test_discovered_machines(parts: Parts) -> None:
     assert "hidden" not in Page(await html(parts, "/add")).by_id("ignored-section")
     assert (await client.delete(path)).status_code == 204
     assert "hidden" in Page(await html(parts, "/add")).by_id("ignored-section")
-    await parts.host_registry.register(
+    await parts.provisioning.registry.register(
         HostDefinition(mac=mac, server_type="compute", hostname="pve1"), "a test"
     )
     assert "hidden" in Page(await html(parts, "/add")).by_id("sightings-section")
@@ -65,7 +65,7 @@ async def test_it_explains_the_boot_until_a_machine_appears(parts):
 )
 async def test_it_shows_the_results_that_bear_on_a_boot(tmp_path, checks, text):
     async with installation(tmp_path, LISTENING) as parts:
-        parts.doctor.last = checks and Report(now(), checks)
+        parts.admin.doctor.last = checks and Report(now(), checks)
         page = Page(await html(parts, "/add"))
         assert text in page.text
         assert (NO_FAULT in page.text) is (text == NO_FAULT)
@@ -82,7 +82,7 @@ async def test_it_shows_the_results_that_bear_on_a_boot(tmp_path, checks, text):
 async def test_a_setting_counts_whatever_the_doctor_found(tmp_path, pxe, text, is_certain):
     async with installation(tmp_path, pxe) as parts:
         await register(parts, "pve1")
-        parts.doctor.last = Report(now(), [ok("DHCP", "Fine.")])
+        parts.admin.doctor.last = Report(now(), [ok("DHCP", "Fine.")])
         page = Page(await html(parts, "/add"))
         assert text in page.text
         assert NO_FAULT not in page.text

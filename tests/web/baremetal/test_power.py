@@ -22,8 +22,8 @@ async def configure(parts: Parts, host: Host, *power: dict[str, Any], status: in
 
 def password(parts: Parts, host: Host) -> str:
     host = parts.fleet.host(host.id)
-    [driver] = parts.power.drivers(host)
-    return parts.power.passwords.find(parts.store, host, driver).reveal()
+    [driver] = parts.baremetal.power.drivers(host)
+    return parts.baremetal.power.passwords.find(parts.store, host, driver).reveal()
 
 
 async def test_a_password_belongs_to_its_settings(parts: Parts) -> None:

@@ -118,7 +118,7 @@ async def test_a_check_on_request(tmp_path: Path) -> None:
 async def change_members(lab: Lab) -> int:
     """An operation on pve5 that holds the membership lock. Returns its id."""
     mac = Mac.parse("52:54:00:00:00:01")
-    host = await lab.parts.host_registry.register(
+    host = await lab.parts.provisioning.registry.register(
         HostDefinition(mac=mac, server_type="c", hostname="pve5"), "a test"
     )
 
@@ -159,7 +159,7 @@ async def problems(lab: Lab) -> list[Any]:
 async def test_a_check_in_progress(tmp_path: Path) -> None:
     """The page shows it, and another request waits for its end."""
     async with open_lab(tmp_path) as lab:
-        lock, answers = lab.parts.cluster_monitor.lock, []
+        lock, answers = lab.parts.monitoring.cluster_monitor.lock, []
 
         async def ask() -> None:
             answers.append((await lab.ask("POST", "/api/cluster", json={})).status_code)
@@ -178,9 +178,9 @@ async def test_problems_are_on_the_hosts_page_too(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         await lab.document("POST", json={})
         assert 'data-concern="cluster"' not in await lab.page("/")
-        kept = lab.parts.cluster_monitor.last
+        kept = lab.parts.monitoring.cluster_monitor.last
         assert kept is not None
-        lab.parts.cluster_monitor.last = evolve(kept, checks=[blocked("cluster", EVIL, EVIL)])
+        lab.parts.monitoring.cluster_monitor.last = evolve(kept, checks=[blocked("cluster", EVIL, EVIL)])
         for path in ("/", "/cluster"):
             html = await lab.page(path)
             assert "<img src=x" not in html
@@ -205,7 +205,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
     """The page offers to connect one, and has nothing to check or to select."""
     async with open_parts_in(tmp_path, {}) as parts:
         lab = Lab(Cluster(tmp_path), parts)
-        parts.cluster_monitor.last = ClusterReport(at=now(), survey=None, failure="", checks=())
+        parts.monitoring.cluster_monitor.last = ClusterReport(at=now(), survey=None, failure="", checks=())
         html = await lab.page()
     assert "Create a cluster" in html
     assert re.findall(r'<form id="(.*?)"', html) == ["find-form", "connect-form"]
@@ -213,7 +213,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
 
 async def renew(parts: Parts) -> Operation:
     """A renewal of a cluster whose only host has joined it again, while its guests return."""
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=Mac("02:00:00:00:00:02"), server_type="c", hostname="pve2"), "a test"
     )
 
@@ -239,7 +239,7 @@ async def test_cancelling_the_return_of_guests_pauses_the_renewal(
             running.setattr(parts.operations, "cancel", cancel)
             assert (await lab.ask("POST", path)).status_code == 200
         assert f"cancelled operation {operation.id}" in paused(parts)
-        await parts.rollouts.resume("a test")
+        await parts.updates.rollouts.resume("a test")
         await parts.store.write(
             lambda db: operations.close(db, operation.id, Outcome.DONE, UNEXPLAINED, now())
         )
@@ -248,8 +248,8 @@ async def test_cancelling_the_return_of_guests_pauses_the_renewal(
 
 
 def paused(parts: Parts) -> str:
-    assert parts.rollouts.latest is not None
-    return parts.rollouts.latest.paused
+    assert parts.updates.rollouts.latest is not None
+    return parts.updates.rollouts.latest.paused
 
 
 async def test_a_renewal_ends_with_its_cluster(tmp_path: Path) -> None:
@@ -261,12 +261,12 @@ async def test_a_renewal_ends_with_its_cluster(tmp_path: Path) -> None:
 
         def create(db: Any) -> None:
             operations.close(db, operation.id, Outcome.DONE, UNEXPLAINED, now())
-            parts.cluster_access.plan(db, "homelab", host_id)
+            parts.proxmox.access.plan(db, "homelab", host_id)
 
         await parts.store.write(create)
-        await parts.cluster_creator.forget("homelab", "a test")
-        assert parts.rollouts.latest is not None
-        assert not parts.rollouts.latest.active
+        await parts.provisioning.cluster_creator.forget("homelab", "a test")
+        assert parts.updates.rollouts.latest is not None
+        assert not parts.updates.rollouts.latest.active
 
 
 async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Path) -> None:
@@ -274,7 +274,7 @@ async def test_a_paused_operation_shows_whether_its_host_is_online(tmp_path: Pat
     async with open_lab(tmp_path) as lab:
         for number in (2, 3):
             mac = Mac(f"02:00:00:00:00:0{number}")
-            host = await lab.parts.host_registry.register(
+            host = await lab.parts.provisioning.registry.register(
                 HostDefinition(mac=mac, server_type="c", hostname=f"pve{number}"), "a test"
             )
             await lab.parts.fleet.change(

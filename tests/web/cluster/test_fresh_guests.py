@@ -35,14 +35,14 @@ async def test_two_checks_follow_a_recovery_of_guests(
     recovery = await parts.fleet.change(
         lambda it: operations.open_(it.db, host, Kind.GUESTS, "a test", it.at)
     )
-    nursery.start_soon(parts.cluster_monitor.serve)
+    nursery.start_soon(parts.monitoring.cluster_monitor.serve)
     if not ends_during_a_check:
         may_answer.set()
     await wait(0)
     await parts.fleet.change(lambda change: end(change, recovery, Outcome.DONE))
     may_answer.set()
     await wait(1)
-    parts.cluster_monitor.hurry()
+    parts.monitoring.cluster_monitor.hurry()
     for seconds in (monitor.AGAIN - 1, monitor.EVERY - 1):
         await wait(seconds)
     assert looks == [0, 0, 1, monitor.AGAIN]

@@ -26,7 +26,7 @@ async def test_prefers_the_newest_failed_operation(parts: Parts) -> None:
 
 async def test_the_page_links_the_report_also_of_a_removed_host(parts: Parts) -> None:
     host = await host_in(parts, State.FAILED)
-    await parts.host_registry.remove(host.id, "a test")
+    await parts.provisioning.registry.remove(host.id, "a test")
     assert "/api/report?operation=1" in Page(await html(parts, "/ops/1")).all("href")
     text = await html(parts, "/api/report?operation=1")
     assert "Hardware: the host pve1 was removed" in text
@@ -36,7 +36,9 @@ async def test_the_page_links_the_report_also_of_a_removed_host(parts: Parts) ->
 
 async def test_has_the_releases_of_the_members(parts: Parts) -> None:
     last = snapshot_of("pve1", "pve2")
-    parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, releases={"pve1": "9.1.4"}))
+    parts.monitoring.cluster_monitor.last = evolve(
+        last, survey=evolve(last.survey, releases={"pve1": "9.1.4"})
+    )
     text = await html(parts, "/api/report")
     assert "pve1: Proxmox VE 9.1.4 at 2026-03-01" in text
     assert "pve2: version unknown" in text

@@ -165,7 +165,7 @@ async def test_some_files_are_only_said_to_differ(parts, host, monkeypatch, cont
     ],
 )
 async def test_damage_is_an_error_before_the_download(parts, host, damage, why):
-    with closing(sqlite3.connect(parts.old_system.archives.path, isolation_level=None)) as db:
+    with closing(sqlite3.connect(parts.host_os.system_reader.archives.path, isolation_level=None)) as db:
         db.execute(damage)
     for path in ("/opt/app/config.yml", "/opt"):
         detail = (await view(parts, "/download", 503, path=path))["detail"]
@@ -280,13 +280,13 @@ async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, ho
 
 
 async def test_a_search_names_what_it_could_not_read(parts, host, command):
-    with closing(sqlite3.connect(parts.old_system.archives.path, isolation_level=None)) as db:
+    with closing(sqlite3.connect(parts.host_os.system_reader.archives.path, isolation_level=None)) as db:
         db.execute("DELETE FROM chunks")
     page = Page(await html(parts, "/hosts/1/files?path=hosts"))
     for text in (page.text, (await command("hosts")).output):
         assert "archive-1 could not be searched" in text
         assert "/etc/hosts" in text
-    parts.old_system.archives.path.write_bytes(b"damaged" * 1000)
+    parts.host_os.system_reader.archives.path.write_bytes(b"damaged" * 1000)
     found = await view(parts, "/search", name="hosts")
     assert (len(found["matches"]), len(found["unread"])) == (1, 1)
 

@@ -36,7 +36,7 @@ async def test_shows_the_details_of_a_machine(parts: Parts) -> None:
 
 async def test_registering_a_discovered_machine_shows_its_serial_number(parts: Parts) -> None:
     """From iPXE's URL. A UUID from DHCP does not replace it, and a placeholder is no number."""
-    heard = parts.trail.discovered_machines
+    heard = parts.baremetal.trail.discovered_machines
     client = create_app(parts).test_client()
     for query, label in (
         ("", UUID),
@@ -76,7 +76,7 @@ async def test_an_ignored_machine_can_be_registered(parts: Parts) -> None:
     await sighted(parts, MAC, "192.0.2.7", "PXE")
     [seen] = parts.store.read(hosts.sightings)
     assert (seen.ignored, seen.times) == (True, 2)
-    await parts.host_registry.register(
+    await parts.provisioning.registry.register(
         HostDefinition(mac=MAC, server_type="compute", hostname="pve1"), "a test"
     )
     assert (await client.post(PATH)).status_code == 404

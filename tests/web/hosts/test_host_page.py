@@ -179,7 +179,7 @@ async def test_boot_once_without_tools(parts: Parts) -> None:
     """The dialog says so, and cannot be sent."""
     host = await register(parts, "pve1")
     assert "no-tools" in Page(await html(parts, f"/hosts/{host.id}")).all("id")
-    directory = parts.image_jobs.library.tools.directory
+    directory = parts.baremetal.image_jobs.library.tools.directory
     directory.mkdir(parents=True)
     (directory / "memtest").write_bytes(bytes(0x202) + b"HdrS")
     page = Page(await html(parts, f"/hosts/{host.id}"))
@@ -191,7 +191,7 @@ async def test_a_running_member_that_provd_has_not_installed(parts: Parts) -> No
     """Is not shown like a machine without a system."""
     host = await register(parts, "pve1")
     assert "Not installed by provd yet." in Page(await html(parts, f"/hosts/{host.id}")).text
-    parts.cluster_monitor.last = snapshot_of("pve1", "pve2")
+    parts.monitoring.cluster_monitor.last = snapshot_of("pve1", "pve2")
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert "A node of the cluster. provd has not installed it. A rebuild removes it" in page.text
     assert "Not installed" not in page.text
@@ -406,7 +406,7 @@ async def test_boot_options(parts: Parts) -> None:
         loader="ipxe.efi",
     )
     mac = Mac.parse("52:54:00:00:00:01")
-    host = await parts.host_registry.register(
+    host = await parts.provisioning.registry.register(
         HostDefinition(mac=mac, server_type="compute", hostname="pve1", options=options), "a test"
     )
     client = create_app(parts).test_client()
@@ -448,7 +448,7 @@ async def test_the_page_of_a_removed_host(parts: Parts) -> None:
     """A 404 page says that it was removed."""
     host = await host_in(parts, State.READY)
     assert {"hidden", "role"} <= Page(await html(parts, f"/hosts/{host.id}")).by_id("removed").keys()
-    await parts.host_registry.remove(host.id, "a colleague")
+    await parts.provisioning.registry.remove(host.id, "a colleague")
     gone = await get(parts, f"/hosts/{host.id}")
     assert (gone.status_code, gone.mimetype) == (404, "text/html")
 

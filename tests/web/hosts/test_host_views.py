@@ -54,7 +54,7 @@ async def test_paginates_the_hosts(parts: Parts) -> None:
         names += [host["hostname"] for host in page["hosts"]]
         sizes.append(len(page["hosts"]))
         path = page["next"]
-        await parts.host_registry.remove(page["hosts"][-1]["id"], "a test")
+        await parts.provisioning.registry.remove(page["hosts"][-1]["id"], "a test")
     assert names == [f"pve{number:03}" for number in range(450)]
     assert sizes == [200, 200, 50]
     two = await (await get(parts, "/api/hosts?limit=2&after=PVE100")).get_json()
@@ -73,12 +73,12 @@ async def test_a_host_is_the_same_alone_and_in_the_list(parts: Parts) -> None:
 
 async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:
     """A failure, a missing password, or a delay."""
-    parts.passwords.configured = Secret("known")
+    parts.proxmox.passwords.configured = Secret("known")
     for number, state in enumerate(State, start=1):
         await host_in(parts, state, f"pve{number}", number)
     marked = {view["state"]: view["attention"] for view in all_hosts(parts)}
     assert {state: why for state, why in marked.items() if why} == {State.FAILED: "failed"}
-    parts.passwords.configured = None
+    parts.proxmox.passwords.configured = None
     marked = {view["state"]: view["attention"] for view in all_hosts(parts)}
     assert marked[State.JOINING] == "password"
     assert marked[State.READY] is None
@@ -86,12 +86,14 @@ async def test_hosts_that_need_attention_have_a_reason(parts: Parts) -> None:
 
 async def test_a_late_host_has_reasons(parts: Parts) -> None:
     """After half its deadline without a contact: two, the first with its time."""
-    parts.passwords.configured = Secret("known")
+    parts.proxmox.passwords.configured = Secret("known")
     host = await host_in(parts, State.PXE_READY)
     path = f"/api/hosts/{host.id}/lateness"
     assert await (await get(parts, path)).get_json() == {"late": False, "reasons": []}
-    parts.boot_policy.heard(Contact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP"))
-    allowed = parts.deadlines.seconds_allowed(host, host.state)
+    parts.baremetal.boot_policy.heard(
+        Contact(mac=host.mac, hop=Hop.LOADER, message="downloaded snponly.efi by TFTP")
+    )
+    allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     assert allowed is not None
     [operation] = active(parts)
     long_ago = evolve(host, state_since=host.state_since - timedelta(seconds=allowed))

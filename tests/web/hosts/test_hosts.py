@@ -91,7 +91,7 @@ def test_unknown_choices_fall_back_to_defaults() -> None:
 
 async def test_the_url_selects_the_hosts(parts: Parts) -> None:
     """The counts include all hosts, and the controls show the selection."""
-    parts.passwords.configured = Secret("known")
+    parts.proxmox.passwords.configured = Secret("known")
     states = {"pve10": State.READY, "pve2": State.READY, "busy": State.JOINING, "zz": State.FAILED}
     for number, (name, state) in enumerate(states.items(), start=1):
         await host_in(parts, state, name, number)
@@ -179,7 +179,7 @@ async def test_the_filter_for_server_types(parts: Parts, tmp_path: Path) -> None
     parts.server_types.reload()
     assert offered(await html(parts, "/")) == ["", "compute", "mirror"]
     assert offered(await html(parts, "/?type=gone")) == ["", "compute", "gone", "mirror"]
-    await parts.host_registry.remove(parts.store.read(hosts.everyone)[0].id, "a test")
+    await parts.provisioning.registry.remove(parts.store.read(hosts.everyone)[0].id, "a test")
     page = await html(parts, "/")
     assert offered(page) == ["", "compute"]
     assert "hidden" in type_filter(page)

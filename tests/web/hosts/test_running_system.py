@@ -26,7 +26,7 @@ def see_member(parts, guests, *, online=True):
     node = evolve(node, address=ip_address("2001:db8::5"), online=online)
     cluster = evolve(snapshot.survey.cluster, nodes=(node,))
     survey = evolve(snapshot.survey, at=now(), cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
-    parts.cluster_monitor.last = evolve(snapshot, survey=survey)
+    parts.monitoring.cluster_monitor.last = evolve(snapshot, survey=survey)
 
 
 async def test_shows_address_release_and_guests(parts):

@@ -49,7 +49,7 @@ async def test_failed_request_can_be_repeated(parts: Parts) -> None:
     app = create_app(parts)
     other = await register(parts, "pve1", 2)
     assert (await post(app, "/api/hosts", {**HOST, "hostname": "pve1"})).status_code == 409
-    await parts.host_registry.remove(other.id, "a test")
+    await parts.provisioning.registry.remove(other.id, "a test")
     assert (await post(app, "/api/hosts", {**HOST, "hostname": "pve1"})).status_code == 201
 
 

@@ -37,8 +37,8 @@ async def test_counts_hosts_operations_and_traffic(parts: Parts) -> None:
     """By state, outcome and duration; installer files by name, replies by type."""
     for number, state in enumerate((State.READY, State.READY, State.FAILED, State.INSTALLING)):
         await host_in(parts, state, f"pve{number}", number)
-    parts.downloads.moved("proxmox.iso", 1000)
-    parts.boot.dhcp_replies["offer"] += 2
+    parts.baremetal.downloads.moved("proxmox.iso", 1000)
+    parts.baremetal.boot.dhcp_replies["offer"] += 2
     found = await samples(parts)
     assert found["provd_hosts"][("ready",)] == 2
     assert found["provd_host_state"].keys() == {

@@ -20,6 +20,7 @@ from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry, unpack
+from provd.operation_registry import REGISTRY
 from provd.operations.unfinished import dismiss
 from provd.proxmox.ssh.temporary_key import KEY_LIVES
 from provd.store import activity, operations, unfinished_steps
@@ -44,7 +45,7 @@ from web.page_lab import EVIL, Page, active, end, get, host_in, html, note, regi
 async def test_the_operation_of_a_removed_host(parts: Parts) -> None:
     """It still has a page, without a link to the host."""
     host = await host_in(parts, State.READY)
-    await parts.host_registry.remove(host.id, "a test")
+    await parts.provisioning.registry.remove(host.id, "a test")
     page = Page(await html(parts, "/ops/1"))
     assert "pve1 (removed since)" in page.text
     assert f"/hosts/{host.id}" not in [
@@ -56,9 +57,9 @@ async def test_asks_for_a_missing_password(parts: Parts) -> None:
     """While the operation runs, until a user or a file provides it."""
     await host_in(parts, State.FIRST_BOOT)
     assert "password-form" in Page(await html(parts, "/ops/1")).all("id")
-    parts.passwords.give(OperationId(1), Secret("hunter2"))
+    parts.proxmox.passwords.give(OperationId(1), Secret("hunter2"))
     assert "password-form" not in Page(await html(parts, "/ops/1")).all("id")
-    parts.passwords.forget(OperationId(1))
+    parts.proxmox.passwords.forget(OperationId(1))
     [operation] = active(parts)
     await parts.fleet.change(lambda change: end(change, operation, Outcome.CANCELLED))
     assert "password-form" not in Page(await html(parts, "/ops/1")).all("id")
@@ -503,7 +504,7 @@ async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
         text = Page(await html(parts, path)).text
         assert EVIL in text
         assert "provd cluster connect" in text
-    await parts.fleet.change(lambda change: dismiss(change, host.id, "profile", "a test"))
+    await parts.fleet.change(lambda change: dismiss(REGISTRY, change, host.id, "profile", "a test"))
     assert "leftovers" not in Page(await html(parts, "/hosts/1")).all("id")
 
 
@@ -530,7 +531,7 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
         config_backup.pin(change.db, host.id, snapshot)
 
     system = Settings({"etc/hosts": Entry.of("text")})
-    async with parts.old_system.snapshots.saving(system) as tree:
+    async with parts.host_os.system_reader.snapshots.saving(system) as tree:
         await parts.fleet.change(take)
     assert "old-settings" in Page(await html(parts, "/ops/1")).all("id")
     assert Settings(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system

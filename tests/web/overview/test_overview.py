@@ -38,7 +38,7 @@ async def parts(tmp_path):
 
 
 def overview(parts):
-    return overview_of(parts, parts.node_watch.reports(), alerts_of(parts))
+    return overview_of(parts, parts.monitoring.node_watch.reports(), alerts_of(parts))
 
 
 def chips(parts, node):
@@ -91,8 +91,8 @@ async def test_guests_of_a_node_out_of_sight_are_unknown(parts, contact):
 
 @pytest.mark.parametrize("change", [{"guests": None}, {"at": now() - timedelta(hours=1)}])
 async def test_a_missing_or_old_list_is_not_running(parts, change):
-    last = parts.cluster_monitor.last
-    parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, **change))
+    last = parts.monitoring.cluster_monitor.last
+    parts.monitoring.cluster_monitor.last = evolve(last, survey=evolve(last.survey, **change))
     assert overview(parts).state == Answer(Tone.UNKNOWN, "3 nodes online, 9 guests unknown")
 
 
@@ -104,8 +104,10 @@ async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
 
 
 async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
-    last = parts.cluster_monitor.last
-    parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, guests=changed("dns", node="pve2")))
+    last = parts.monitoring.cluster_monitor.last
+    parts.monitoring.cluster_monitor.last = evolve(
+        last, survey=evolve(last.survey, guests=changed("dns", node="pve2"))
+    )
     assert overview(parts).recovery.text == "No current forecast for 1 guest"
 
 
@@ -195,7 +197,9 @@ async def test_all_pages_agree_that_a_node_may_lack_updates(parts, report, days,
 
 
 async def test_what_would_stop_a_replacement_needs_attention(parts):
-    parts.background_checks.public_url = blocked("url", "Another machine answers.", advice="Correct it.")
+    parts.admin.background_checks.public_url = blocked(
+        "url", "Another machine answers.", advice="Correct it."
+    )
     assert "Another machine answers. Correct it." in Page(await html(parts, "/")).text
 
 
@@ -212,7 +216,7 @@ async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
     readings["pve1"] = evolve(readings["pve1"], pools_error="zpool hangs")
     await parts.store.write(lambda db: node_readings.replace_all(db, readings))
     check = blocked("Ceph", "Ceph reports errors.", advice="Look at it.")
-    parts.cluster_monitor.last = evolve(parts.cluster_monitor.last, checks=[check])
+    parts.monitoring.cluster_monitor.last = evolve(parts.monitoring.cluster_monitor.last, checks=[check])
     found = overview(parts)
     assert (found.state.tone, found.attention[0].message) == (Tone.BAD, check.message)
 
@@ -220,12 +224,14 @@ async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
 @pytest.mark.parametrize("name", ["guests", "leftovers", "paused"])
 async def test_unfinished_work_is_not_green(parts, name):
     concern = Alert(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.fleet.host(2))
-    assert overview_of(parts, parts.node_watch.reports(), [concern]).state.tone is Tone.WARNING
+    assert overview_of(parts, parts.monitoring.node_watch.reports(), [concern]).state.tone is Tone.WARNING
 
 
 async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others(parts):
     await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
-    nodes = {name: evolve(one, was_rescued=True) for name, one in parts.node_watch.reports().items()}
+    nodes = {
+        name: evolve(one, was_rescued=True) for name, one in parts.monitoring.node_watch.reports().items()
+    }
     [row] = overview_of(parts, nodes, list(of_nodes(nodes.values()))).attention
     assert (row.label, row.href) == ("See what is left", "/hosts/3")
 
@@ -256,7 +262,9 @@ async def test_the_tile_of_an_uninstalled_host_does_not_tick(parts):
 @pytest.mark.parametrize("path", ["/", "/updates", "/recovery"])
 async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
     parts.fleet.failed_tasks["the watch"] = now(), "no luck"
-    parts.background_checks.public_url = blocked("url", "Another machine answers.", advice="Correct it.")
+    parts.admin.background_checks.public_url = blocked(
+        "url", "Another machine answers.", advice="Correct it."
+    )
     monkeypatch.setattr(pending, "Pending", made := Mock(wraps=pending.Pending))
     monkeypatch.setattr(attention, "guided_checks", guided := Mock(wraps=attention.guided_checks))
     assert "3 with updates" in Page(await html(parts, path)).text

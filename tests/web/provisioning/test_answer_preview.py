@@ -57,14 +57,18 @@ async def test_the_preview_has_no_token(parts: Parts) -> None:
     host = await register(parts, "pve1")
     before = await preview(parts, host)
     await parts.operations.start(host.id, Kind.REBUILD, "a test")
-    await parts.boot_scripts.script(str(host.mac), "192.0.2.7", None)
+    await parts.provisioning.callbacks.boot_scripts.script(str(host.mac), "192.0.2.7", None)
     question = {
         "iso": {"release": "9.1"},
         "product": {"product": "pve"},
         "network_interfaces": [{"link": "eno1", "mac": str(host.mac)}],
     }
     sent = tomllib.loads(
-        (await parts.installer_requests.answer(json.dumps(question).encode(), "192.0.2.7")).decode()
+        (
+            await parts.provisioning.callbacks.installer_requests.answer(
+                json.dumps(question).encode(), "192.0.2.7"
+            )
+        ).decode()
     )
     after = await preview(parts, host)
     assert (before["machine"], after["machine"]) == ("assumed", "reported")

@@ -34,7 +34,7 @@ async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUES
     nodes = tuple(evolve(node, online=node.name != "pve3") for node in snapshot.survey.cluster.nodes)
     cluster = evolve(snapshot.survey.cluster, nodes=nodes, quorate=more.get("quorate", True))
     survey = evolve(snapshot.survey, cluster=cluster, replication=())
-    parts.cluster_monitor.last = evolve(snapshot, survey=survey)
+    parts.monitoring.cluster_monitor.last = evolve(snapshot, survey=survey)
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert len(page.all("id")) == len(set(page.all("id")))
     return page

@@ -98,7 +98,7 @@ def test_it_says_what_the_backups_depend_on_and_what_has_none():
 
 async def test_each_form_has_the_stored_facts_and_no_secret(member, capsys):
     parts, secret = member.parts, "hunter2"
-    parts.passwords.configured = Secret(secret)
+    parts.proxmox.passwords.configured = Secret(secret)
     member.files = FILES | {"etc/fstab": f"//nas/a /mnt/a cifs password={secret}", "etc/shadow": HASH}
     await member.take()
     place = evolve(NAS, location=f"https://me:{secret}@nas/dump?token={secret}")

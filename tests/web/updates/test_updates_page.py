@@ -101,7 +101,7 @@ async def test_offers_the_free_repository_where_it_helps(parts):
 
     async def offered(**profile):
         options = evolve(hosts[0].options, profile=Profile(**profile))
-        await parts.host_registry.configure(hosts[0].id, options, "anna")
+        await parts.provisioning.registry.configure(hosts[0].id, options, "anna")
         page = await look(parts)
         return page.text, [host.hostname for host in hosts if f"repository-{host.id}" in page.all("id")]
 
@@ -123,7 +123,7 @@ def test_each_guest_of_a_plan_is_named_once():
 async def test_guests_that_were_not_read_are_unknown(parts):
     [host] = await cluster_of(parts, OUTDATED)
     assert "Checking its guests…" in (await look(parts)).text
-    assert "is unknown" in guest_words(await parts.restart_previews.plan(host.id))
+    assert "is unknown" in guest_words(await parts.updates.restart_previews.plan(host.id))
 
 
 async def test_a_plan_is_made_on_demand_and_holds_only_in_its_situation(nursery, mock_clock):

@@ -7,6 +7,7 @@ from functools import partial
 from attrs import evolve
 
 from provd.cluster.dead_node.disks import disks_of, node_name
+from provd.cluster.dead_node.saved_config import open_settings
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.cluster.cluster import Survey
 from provd.domain.hosts import Host
@@ -21,7 +22,6 @@ from provd.host_os.restore.address import choose_address
 from provd.provisioning.manual_install.releases import Releases
 from provd.provisioning.manual_install.sheet.sheet import SheetFacts
 from provd.provisioning.preflight.first_network import simplest
-from provd.recovery.replace.collect import open_settings
 from provd.store import hosts
 from provd.store.baremetal import hardware
 from provd.store.cluster import node_machines

@@ -7,12 +7,14 @@ from datetime import timedelta
 import trio
 
 from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.drain.steps import END_MAINTENANCE
 from provd.cluster.guests.autostart import mark_start_unfinished
 from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.join.weighted_votes import RESTORE_VOTES, mark_votes_unfinished
+from provd.cluster.last_node.revival import is_first_node, revival_of
 from provd.cluster.last_node.steps import LastNode
 from provd.cluster.qdevice.steps import plan_connection
 from provd.cluster.replication.steps import keep_old_disks
@@ -24,6 +26,8 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
+from provd.host_os.profile.apply import HostProfiles
+from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
 from provd.proxmox.commands import join
@@ -77,17 +81,17 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
     services = context.services
     if not services.access.joins(context.host):
         raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
-    if (revival := context.revival) is not None:
+    if (revival := revival_of(context)) is not None:
         return LastNode(revival)
-    return services.create if services.access.creates(context.host) else services.join
+    return services[ClusterCreation] if services.access.creates(context.host) else services[ClusterJoin]
 
 
 async def _wait_for_turn(context: Context) -> None:
     joiner = _joiner(context)
     await joiner.acquire_lock(context := await context.with_password())
-    was_replaced = context.fleet.store.read(lambda db: replace.of_host(db, context.host_id))
+    was_replaced = context.store.read(lambda db: replace.of_host(db, context.host_id))
     if isinstance(joiner, ClusterJoin) and (
-        was_replaced or context.fleet.store.read(unfinished_steps.guests_with_paused_replication)
+        was_replaced or context.store.read(unfinished_steps.guests_with_paused_replication)
     ):
         await keep_old_disks(context)
 
@@ -111,7 +115,7 @@ async def _finish(context: Context) -> None:
     services = context.services
     if not context.has_done(JOIN.name):  # It has joined in an earlier attempt.
         await _verify_again(await context.with_password())
-    if context.is_first_node:
+    if is_first_node(context):
         return
     with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
         await context.run(join.finish_command(context.node))
@@ -123,16 +127,16 @@ async def _finish(context: Context) -> None:
 
 async def _links(context: Context) -> Sequence[IPAddress]:
     """The addresses that the operator has chosen for corosync, else those that the member had."""
-    chosen = await context.services.profiles.links(context, context.ssh)
+    chosen = await context.services[HostProfiles].links(context, context.ssh)
     with suppress(Incomplete):  # An earlier step has reported that the snapshot cannot be read.
-        if not chosen and (plan := await context.restore_plan()) is not None:
+        if not chosen and (plan := await restore_plan(context)) is not None:
             return plan.links(context.membership.links)
     return chosen
 
 
 async def _verify_again(context: Context) -> None:
     services, name = context.services, context.operation.hostname
-    avoid = "" if context.is_first_node else name
+    avoid = "" if is_first_node(context) else name
     cluster = await services.admin.cluster(context.password, avoid=avoid)
     if problem := membership_problem(cluster, name, context.ssh.address):
         raise JoinFailed(f"{name} had joined, but now {problem}", advice=["If it was removed, rebuild it."])
@@ -142,10 +146,10 @@ async def _verify_again(context: Context) -> None:
 def join_deadline(context: Context) -> Iterator[None]:
     """A timeout names what provd saw last."""
     try:
-        with context.services.deadlines.deadline(context.host_id, State.JOINING):
+        with context.services[HostDeadlines].deadline(context.host_id, State.JOINING):
             yield
     except DeadlinePassed as exc:
-        last = context.fleet.store.read(lambda db: activity.seen_last(db, context.operation.id))
+        last = context.store.read(lambda db: activity.seen_last(db, context.operation.id))
         seen = [f"seen last: {line.message}" for line in last]
         raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
 
@@ -162,7 +166,7 @@ def cannot_be_added_again(db: Db, host_id: HostId) -> bool:
 
 def _has_begun(context: Context) -> bool:
     """As far as the record knows. The copy that precedes the join lacks it, also after it has succeeded."""
-    return context.is_first_node or was_added(context)
+    return is_first_node(context) or was_added(context)
 
 
 async def _undo(context: Context) -> str:
@@ -174,19 +178,21 @@ async def _undo(context: Context) -> str:
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
             f"/etc/corosync/authkey: {problem}"
         )
-    if context.revival is not None:
+    if revival_of(context) is not None:
         left.append(_MAY_HAVE_CLUSTER.format(host=hostname))
-    elif not context.is_first_node:
+    elif not is_first_node(context):
         # Only the host can show that an old record of a half-done join is still true.
         may_have_joined = bool(left) and context.was_paused
-        left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
+        left.append(
+            await context.services[ClusterJoin].remove_entry(context, may_have_joined=may_have_joined)
+        )
         # A recovery copy from before the join does not list the votes yet.
         await (mark_votes_unfinished(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
     return ". ".join(filter(None, left))
 
 
 def _if_skipped(context: Context) -> str:
-    if context.has_done(JOIN.name) or context.is_first_node:
+    if context.has_done(JOIN.name) or is_first_node(context):
         return ""
     return (
         f"The cluster may list {context.node}. If it has not joined, switch it off, and run "
@@ -209,7 +215,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
     host = context.operation.hostname
     if context.has_done(JOIN.name):
         yield f"{host} stays in the cluster."
-    elif context.revival is not None:
+    elif revival_of(context) is not None:
         yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
     elif context.operation.paused and not _has_begun(context):
         yield f"If {host} has joined meanwhile, it stays in the cluster."

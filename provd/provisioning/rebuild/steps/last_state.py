@@ -13,6 +13,7 @@ from provd.host_os.config_backup.collect import READ_SECONDS
 from provd.host_os.config_backup.daily import read_running_node
 from provd.host_os.config_backup.etc_pve.prepare import ClusterFiles
 from provd.host_os.config_backup.etc_pve.save import cluster_changes, with_cluster_files
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.operations.context import Context
 from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
@@ -27,7 +28,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
     """
     await look_again(context)
-    old_system, pinned = context.services.old_system, context.snapshot
+    old_system, pinned = context.services[SystemReader], context.snapshot
     try:
         with trio.fail_after(READ_SECONDS):
             system, cluster, facts = await read_running_node(old_system, context.host)
@@ -48,7 +49,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
 
     async with old_system.snapshots.saving(with_cluster_files(system, cluster)) as tree:
         saved_id = await context.fleet.change(write)
-    stored = context.fleet.store.read(lambda db: config_backup.find(db, saved_id))
+    stored = context.store.read(lambda db: config_backup.find(db, saved_id))
     saved = await open_cluster_files(old_system, stored) if stored is not None else None
     if saved is None or any(cluster_changes(saved.files, cluster)):
         raise _not_saved(context, "provd cannot read its copy of /etc/pve back")

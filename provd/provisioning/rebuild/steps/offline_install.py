@@ -6,9 +6,9 @@ many nodes need no package. `operations/late_downloads.py` finishes those that h
 
 from functools import partial
 
+from provd.cluster.ceph import steps
 from provd.cluster.infrastructure_guests import uplink
 from provd.domain.activity import Event
-from provd.host_os.ceph import steps
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.provisioning.rebuild.steps import restore, set_up, start_servers

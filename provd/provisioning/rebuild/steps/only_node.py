@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.baremetal.boot_steps import offer_installer
 from provd.cluster.last_node.steps import WATCH_SECONDS, old_system_runs
-from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER
+from provd.cluster.ok_to_stop.gate import SAVE_CLUSTER, Gate
 from provd.domain.activity import Event
 from provd.domain.errors import CannotInstall, DeadlinePassed
 from provd.domain.lifecycle import ANSWERED, State
@@ -16,6 +16,8 @@ from provd.domain.recovery.last_node import Revival
 from provd.domain.text.wording import duration
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
+from provd.provisioning.preflight.last_check import LastCheck
+from provd.provisioning.rebuild.options import is_only_node
 from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
 from provd.proxmox.commands.leave import restart_command
 from provd.store.cluster import departures
@@ -30,7 +32,7 @@ async def _release(context: Context) -> None:
 
     async def save() -> None:
         nonlocal revival
-        await services.last_check.run(context)
+        await services[LastCheck].run(context)
         saved_id, saved = await save_last_state(context)
         if len(saved.nodes) > 1:
             raise CannotInstall(f"{context.node} is no longer the only node.", advice=["Rebuild it again."])
@@ -41,7 +43,7 @@ async def _release(context: Context) -> None:
         offer_installer(services, change, host, context.operation)
 
     if context.must_leave:
-        await services.gate.wait(context, begin, also=save)
+        await services[Gate].wait(context, begin, also=save)
 
 
 def _record(context: Context, db: Db, stage: Stage, revival: Revival | None) -> None:
@@ -95,7 +97,7 @@ RELEASE = Step(
     name=SAVE_CLUSTER,
     title="Save and verify the cluster's configuration",
     do=_release,
-    when=lambda it: it.options.is_only_node,
+    when=is_only_node,
     undo=Undo(_undo, 30, is_harmless=True),
     on_cancel=way_on,
 )

@@ -15,6 +15,7 @@ from provd.host_os.profile import steps as profile_steps
 from provd.host_os.profile.apply import take_steps
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import SETTLING, Differences, differences
+from provd.host_os.restore.operation_plan import restore_plan
 from provd.host_os.restore.plan import Plan
 from provd.host_os.restore.preview import forecast, shown
 from provd.host_os.scripts import Run
@@ -43,7 +44,7 @@ def part_title(name: str) -> str:
 
 def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str) -> Step:
     async def do(context: Context) -> str:
-        plan = await context.restore_plan()
+        plan = await restore_plan(context)
         if plan is None or not plan.old.source:
             return NOTHING
 
@@ -80,7 +81,7 @@ async def _apply_sdn(context: Context) -> str:
 
 
 async def _compare(context: Context) -> str:
-    snapshot, plan = context.snapshot, await context.restore_plan()
+    snapshot, plan = context.snapshot, await restore_plan(context)
     if snapshot is None or plan is None:
         return NOTHING
     if not plan.old.source:
@@ -111,7 +112,7 @@ async def _compare(context: Context) -> str:
 
 async def _announced(context: Context, snapshot: ConfigBackup, plan: Plan, release: str) -> list[str]:
     """What was not to come back. The archive is that of the operation that took the snapshot."""
-    taken_by, read = snapshot.operation_id, context.fleet.store.read
+    taken_by, read = snapshot.operation_id, context.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
     lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
     titles = {

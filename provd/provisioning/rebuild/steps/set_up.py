@@ -6,17 +6,21 @@ import trio
 from attrs import evolve
 
 from provd.baremetal.installer import first_boot
+from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.infrastructure_guests import uplink
+from provd.cluster.ok_to_stop.gate import Gate
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
+from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.network import check_network
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import take_steps
+from provd.host_os.profile.apply import HostProfiles, take_steps
 from provd.host_os.restore.kernel.next_boot import keep_cards, keep_names
+from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.read.guests import output_of
@@ -35,10 +39,10 @@ RESTART_WANTED = """\
 async def _log_in(context: Context) -> None:
     """The time limits of the following steps begin when the host answers."""
     if context.has_temporary_key:
-        with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+        with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
             await context.run("true")
         if not context.host.is_test:  # A test has more to verify.
-            await context.fleet.store.write(lambda db: images.set_proven(db, context.operation.id))
+            await context.store.write(lambda db: images.set_proven(db, context.operation.id))
     else:
         await context.services.admin.cluster(None)  # This finds the member's address.
         await _ask_node(context, "true")
@@ -58,13 +62,13 @@ async def cluster_needs_network(context: Context) -> bool:
     admin = context.services.admin
     # A single member keeps its quorum, and there is no other one to ask.
     return len((await admin.cluster(None)).nodes) > 1 and (
-        not await context.services.gate.has_vote_to_spare(context)
+        not await context.services[Gate].has_vote_to_spare(context)
         or bool(await admin.services_on(context.node, None))
     )
 
 
 async def _network(context: Context) -> str:
-    interfaces = context.services.profiles.of(context.host).network
+    interfaces = context.services[HostProfiles].of(context.host).network
     if interfaces is None:
         return "its profile has none"
     step = profile_steps.network_step(interfaces)
@@ -74,7 +78,7 @@ async def _network(context: Context) -> str:
 
 
 async def _data_disks(context: Context) -> str:
-    plan = await context.restore_plan()
+    plan = await restore_plan(context)
     step = profile_steps.data_disks_step(plan, uplink.awaited_mounts(context))
     return await take_steps(context, context.run, [step])
 
@@ -84,18 +88,18 @@ def _needs_free_repository(context: Context) -> bool:
     services, host, snapshot = context.services, context.host, context.snapshot
     restores = snapshot is not None and snapshot.has_archive and snapshot.facts.restore is not Restore.CLEAN
     is_new_member = context.has_temporary_key and services.access.joins(host) and not restores
-    return is_new_member and services.old_system.needs_free_repository(host)
+    return is_new_member and services[SystemReader].needs_free_repository(host)
 
 
 async def _profile(state: State, context: Context) -> str:
-    profile = context.services.profiles.of(context.host)
+    profile = context.services[HostProfiles].of(context.host)
     steps = list(profile_steps.steps_of(profile))
     if any(step.downloads and step.state is state for step in steps) and await uplink.downloads_wait(context):
         steps = [step for step in steps if not step.downloads]  # This step runs again later.
     if state is State.FIRST_BOOT and _needs_free_repository(context):
         steps.insert(0, profile_steps.free_repository_step())
     if profile.script:
-        steps.append(profile_steps.script_step(context.services.profiles.scripts / profile.script))
+        steps.append(profile_steps.script_step(context.services[HostProfiles].scripts / profile.script))
     return await take_steps(context, context.run, [step for step in steps if step.state is state])
 
 
@@ -115,7 +119,7 @@ async def _secure_cards(context: Context) -> None:
 
 
 async def _restart(context: Context) -> None:
-    with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+    with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
         await _secure_cards(context)
         await first_boot.restart_if_needed(context, context.ssh)
 
@@ -158,11 +162,6 @@ FINISH_PROFILE = Step(
     title="Finish the profile",
     do=partial(_profile, State.JOINING),
 )
-FREE_REPOSITORY = Step(
-    name="free_repository",
-    title="Change only its repository",
-    do=_free_repository,
-    when=lambda it: it.options.only_repository,
-)
+FREE_REPOSITORY = Step(name="free_repository", title="Change only its repository", do=_free_repository)
 RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_restart)
 CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)

@@ -10,19 +10,21 @@ from functools import partial
 from attrs import evolve
 
 from provd.baremetal import boot_steps
+from provd.cluster.ceph import steps as ceph
 from provd.cluster.guests import restore_steps
 from provd.cluster.infrastructure_guests import uplink
 from provd.cluster.infrastructure_guests.wait import wait_until_answers
+from provd.cluster.join import match_versions
+from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.qdevice import steps as qdevice
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.guests.guest_orders import GuestAction, GuestOrder
 from provd.domain.guests.infrastructure_guests import NETWORK
 from provd.domain.guests.recovery_options import GuestRecovery
-from provd.host_os.apt import match_versions
-from provd.host_os.ceph import steps as ceph
 from provd.operations.context import Context
 from provd.operations.step import Situation, Step
+from provd.provisioning.rebuild.options import RebuildOptions
 from provd.provisioning.rebuild.steps import restore, set_up
 from provd.proxmox.read.probe import each
 from provd.store import steps, unfinished_steps
@@ -141,9 +143,9 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
     """Those that the plan has promised, after the ones that they need. Returns those that run."""
     if not vmids:
         return set()
-    await context.services.membership_lock.release(context.operation)  # Other hosts need not wait for this.
-    replacement = context.fleet.store.read(lambda db: replace.current(db, context.host_id))
-    sitting = context.fleet.store.read(lambda db: final_backup.of(db, context.host_id))
+    await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
+    replacement = context.store.read(lambda db: replace.current(db, context.host_id))
+    sitting = context.store.read(lambda db: final_backup.of(db, context.host_id))
     starts = [
         *(replacement.starts if replacement else ()),
         *(one.vmid for one in sitting.values() if one.ran),
@@ -209,8 +211,8 @@ def has_servers(it: Situation) -> bool:
         return any(one.serves for one in sit_out.guests or ())
     if unfinished_steps.BRING_BACK in it.owed:
         return True
-    if it.options.replacement is not None:
-        return bool(it.options.replacement.servers)
+    if isinstance(it.options, RebuildOptions) and it.options.starts_servers is not None:
+        return it.options.starts_servers
     return has_unfinished_servers(it)
 
 

@@ -4,20 +4,20 @@ from collections.abc import Iterator
 
 import trio
 
-from provd.baremetal.boot_steps import TAKE_OVER
+from provd.baremetal.boot_steps import TAKE_OVER, manual_install_of
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ProvdError, Reason
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation, Outcome
 from provd.operations.context import INSTALLED, Context, Services
+from provd.operations.registry import Registry
 from provd.operations.step import Step, Undo
 from provd.provisioning.manual_install.adapt_steps import ADAPT
 from provd.provisioning.rebuild.steps.join import HOST_SECONDS, JOIN, has_joined, join_deadline, run_once
 from provd.proxmox.ssh import key_removal
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.temporary_key import key_expiry
-from provd.recovery.replace.steps import LOCK_OUT
 from provd.store import activity, operations, steps
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
@@ -34,22 +34,23 @@ def can_retry(context: Context) -> bool:
     """Whether an operation that has ended can be continued without a new installation."""
     if context.ending is not Outcome.FAILED or context.host.state not in INSTALLED or context.host.is_test:
         return False
-    if context.fleet.store.read(lambda db: _is_too_early(db, context.operation)):
+    if context.store.read(lambda db: _is_too_early(context.services, db, context.operation)):
         return False
     expiry = context.services.keys.expiry(context)
     return expiry is not None and expiry > now()
 
 
-def _is_too_early(db: Db, operation: Operation) -> bool:
+def _is_too_early(services: Services, db: Db, operation: Operation) -> bool:
     """A retry neither takes a system over nor locks the old one out."""
-    lock_out = {step.name for step in LOCK_OUT}
+    known = services[Registry].kinds[operation.kind].steps
+    lock_out = {name for name, step in known.items() if step.prevents_retry}
     last = [row for row in steps.of(db, operation.id) if row.started][-1:]
     return any(row.phase == TAKE_OVER or row.name in lock_out for row in last)
 
 
 def keep_for_retry(services: Services, change: Change, host: Host, operation: Operation) -> None:
     """The same transaction wipes the key from the operation."""
-    if host.state not in INSTALLED or _is_too_early(change.db, operation):
+    if host.state not in INSTALLED or _is_too_early(services, change.db, operation):
         return
     if operation.ending is Outcome.CANCELLED or activity.has_in(change.db, operation.id, [Event.KEY_REMOVED]):
         rejoins.forget(change.db, host.id)
@@ -59,18 +60,18 @@ def keep_for_retry(services: Services, change: Change, host: Host, operation: Op
 
 
 def _has_key(context: Context) -> bool:
-    return context.host.state in INSTALLED or context.onto is not None
+    return context.host.state in INSTALLED or manual_install_of(context) is not None
 
 
 def _way_in(context: Context) -> HostSsh:
-    if (system := context.onto) is not None and not context.has_done(ADAPT[0].name):
+    if (system := manual_install_of(context)) is not None and not context.has_done(ADAPT[0].name):
         return context.services.keys.ssh_to(context, system)
     return context.ssh
 
 
 async def _is_refused_after_join(context: Context) -> bool:
     """Whether the new member refuses the temporary key, without which no retry can work."""
-    if context.fleet.store.read(lambda db: has_joined(db, context.host_id)):
+    if context.store.read(lambda db: has_joined(db, context.host_id)):
         with trio.move_on_after(HOST_SECONDS):
             try:
                 async with context.ssh.open():
@@ -111,7 +112,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
     if _has_key(context):
         yield f"provd deletes its temporary SSH key, and removes it from {host} if the host answers."
         yield "“Retry from join” is not available after a cancellation."
-        if context.onto is not None and not context.has_done(JOIN.name):
+        if manual_install_of(context) is not None and not context.has_done(JOIN.name):
             yield "You can start again onto the same system, without a new installation."
     elif state is State.INSTALLED:
         yield f"provd deletes its temporary SSH key. The copy on {host} expires within a day."

@@ -1,0 +1,91 @@
+"""Builds the parts with which provd configures, checks and backs up itself."""
+
+from functools import partial
+
+from attrs import frozen
+
+from provd.admin.doctor.background import BackgroundChecks
+from provd.admin.doctor.doctor import Doctor
+from provd.admin.doctor.sealed_values import SealedValues
+from provd.admin.doctor.storage import KnownImage
+from provd.admin.self_backup.authority import CheckedAuthority
+from provd.admin.self_backup.contents import Contents
+from provd.admin.self_backup.parts import Recovery
+from provd.admin.settings.settings import Settings
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL
+from provd.baremetal.images.library import ImageLibrary
+from provd.baremetal.parts import BaremetalParts
+from provd.cluster.parts import ClusterParts
+from provd.monitoring.notifications.notifier import Notifier
+from provd.monitoring.parts import MonitoringParts
+from provd.proxmox.parts import ProxmoxParts
+from provd.store.parts import CoreParts
+
+
+async def open_settings(core: CoreParts, notifier: Notifier) -> Settings:
+    """Return the stored settings, after saving what a start changes about them."""
+    settings = Settings(core.config, core.server_types, core.fleet, core.seal, notifier, core.environ)
+    await settings.add_default_type()
+    await settings.end_account_sessions()
+    return settings
+
+
+@frozen(kw_only=True, eq=False)
+class AdminParts:
+    settings: Settings
+    self_backup: Recovery
+    doctor: Doctor
+    background_checks: BackgroundChecks
+    sealed_values: SealedValues
+
+    @classmethod
+    def build(
+        cls,
+        core: CoreParts,
+        proxmox: ProxmoxParts,
+        baremetal: BaremetalParts,
+        cluster: ClusterParts,
+        monitoring: MonitoringParts,
+        settings: Settings,
+    ) -> "AdminParts":
+        """Build them, and give the fleet the authority that stops an outdated or locked-out provd."""
+        config, boot = core.config, baremetal.boot
+        contents = Contents(
+            config,
+            core.environ,
+            settings,
+            core.server_types,
+            monitoring.notifier,
+            proxmox.access,
+            core.store,
+            core.seal,
+        )
+        self_backup = Recovery.build(contents, cluster.connector, proxmox.admin, monitoring.cluster_monitor)
+        core.fleet.authority = CheckedAuthority(self_backup.copies)
+        return cls(
+            settings=settings,
+            self_backup=self_backup,
+            doctor=Doctor(
+                config,
+                core.environ,
+                images=partial(known_images, baremetal.image_jobs.library),
+                loaders=boot.loaders if config.pxe.enabled else None,
+                power=baremetal.power,
+                loader_url=lambda: f"{boot.base_url(config.server)}/boot" if boot.address else "",
+                cluster=lambda: proxmox.connection.confirmed_section,
+            ),
+            background_checks=BackgroundChecks(config, proxmox.connection.clock_difference),
+            sealed_values=SealedValues(core.seal),
+        )
+
+
+def known_images(library: ImageLibrary) -> list[KnownImage]:
+    """Return the image files that `provd doctor` checks."""
+    return [
+        KnownImage(
+            name=image.name,
+            default=image.is_default,
+            files={library.files.of(image.name) / file: None for file in (KERNEL, INITRD, ISO)},
+        )
+        for image in library.everything()
+    ]

@@ -1,0 +1,1 @@
+"""How far the installation of a machine is."""

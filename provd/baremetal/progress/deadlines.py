@@ -1,0 +1,123 @@
+"""How long an operation waits in each state of its host."""
+
+import math
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import datetime, timedelta
+
+import trio
+from attrs import define, field
+
+from provd.baremetal.progress.timeline import MILESTONES
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.disks.selection import DECISION_SECONDS
+from provd.domain.errors import DeadlinePassed
+from provd.domain.hosts import Host, HostId
+from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
+from provd.domain.operations import Operation
+from provd.domain.text.wording import duration
+from provd.store import operations
+from provd.store.baremetal import disk_selections
+from provd.store.database import now
+from provd.store.host_changes import Fleet
+
+
+@define(eq=False, kw_only=True)
+class Running:
+    """An operation that waits now, with its deadline."""
+
+    host_id: HostId
+    state: State
+    began: float = field(factory=trio.current_time)
+    scope: trio.CancelScope = field(factory=trio.CancelScope)
+    seconds: float = math.inf
+
+
+class HostDeadlines:
+    """The deadlines of the configuration, or of a host's server type."""
+
+    def __init__(self, config: Config, server_types: ServerTypes, fleet: Fleet) -> None:
+        self._config = config
+        self._server_types = server_types
+        self._fleet = fleet
+        self._started_at = now()
+        self._running: set[Running] = set()
+
+    async def wait_while(self, host_id: HostId, state: State) -> None:
+        """Wait until the host leaves `state`."""
+        with self.deadline(host_id, state):
+            await self._fleet.reached(host_id, MILESTONES[state].next)
+
+    @contextmanager
+    def deadline(self, host_id: HostId, state: State) -> Iterator[None]:
+        """Raises `DeadlinePassed` if the body takes longer than the host may stay in `state`.
+
+        After a restart of provd the time starts again: provd may have missed what it waited for. But the
+        installer is never offered longer than `installer_end`.
+        """
+        running = Running(host_id=host_id, state=state)
+        self._set(running)
+        self._running.add(running)
+        try:
+            with running.scope:
+                yield
+        finally:
+            self._running.discard(running)
+        if running.scope.cancelled_caught:
+            milestone = MILESTONES[state]
+            end = self._fleet.host(host_id).armed_until
+            if end is not None and end <= now():
+                raise DeadlinePassed(
+                    f"The installer was offered until {end:%Y-%m-%d %H:%M} UTC, and provd still waited for "
+                    f"{milestone.expected}.",
+                    advice=[milestone.check],
+                )
+            raise DeadlinePassed(
+                f"Timed out after {duration(running.seconds)} waiting for {milestone.expected}.",
+                advice=[milestone.check],
+            )
+
+    def update(self) -> None:
+        """Apply changed server types, or a question about disks, to the deadlines that apply now."""
+        for running in self._running:
+            self._set(running)
+
+    def _set(self, running: Running) -> None:
+        host = self._fleet.host(running.host_id)
+        running.seconds = self.seconds_allowed(host, running.state) or math.inf
+        running.scope.deadline = running.began + running.seconds
+        if host.armed_until is not None:
+            left = (host.armed_until - now()).total_seconds()
+            running.scope.deadline = min(running.scope.deadline, trio.current_time() + left)
+
+    def installer_end(self, host: Host, operation: Operation, at: datetime) -> datetime:
+        """Until when the installer is offered if the rebuild starts at `at`."""
+        states = [state for state in State if BOOTS[state] is Boots.INSTALLER]
+        seconds = sum(self._configured(host, state) for state in states)
+        return at + timedelta(seconds=seconds + operation.test_seconds)
+
+    def seconds_allowed(self, host: Host, state: State) -> float | None:
+        """How long the host may stay in `state`; None: no operation works on it."""
+        if state in SETTLED:
+            return None
+        seconds = self._configured(host, state)
+        if state is State.PXE_BOOTED:
+            operation = self._fleet.store.read(lambda db: operations.active_on(db, host.id))
+            seconds += operation.test_seconds if operation is not None else 0
+            selection = self._fleet.store.read(lambda db: disk_selections.of_host(db, host.id))
+            seconds += DECISION_SECONDS if selection is not None and selection.asked else 0
+        return seconds
+
+    def _configured(self, host: Host, state: State) -> float:
+        server_type = self._server_types.of(host)
+        own = server_type.deadlines if server_type is not None else {}
+        return own.get(state) or self._config.deadlines.of(state)
+
+    def due(self, host: Host) -> datetime | None:
+        """When the host must have left its state; None: no operation waits for it."""
+        seconds = self.seconds_allowed(host, host.state)
+        if seconds is None:
+            return None
+        due = max(host.state_since, self._started_at) + timedelta(seconds=seconds)
+        return min(due, host.armed_until) if host.armed_until is not None else due

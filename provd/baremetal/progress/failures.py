@@ -1,0 +1,73 @@
+"""Why an operation failed or was cancelled, what proves it, and what to do."""
+
+from collections.abc import Iterator, Sequence
+
+from attrs import frozen
+
+from provd.baremetal.progress.timeline import MILESTONES, NO_DISK
+from provd.domain.activity import Activity, Event
+from provd.domain.baremetal.wipe import DiskState, Wipe
+from provd.domain.lifecycle import State
+from provd.domain.operations import TRAITS, Operation, Outcome
+from provd.domain.text.wording import capitalized
+
+RETRY = "“Retry from join” on the host's page continues without a reinstallation."
+
+
+@frozen(kw_only=True)
+class Failure:
+    cause: str
+    evidence: Sequence[str]
+    """What provd saw last, and what is left on the host and in the cluster."""
+    lines: Sequence[Activity]
+    """The last warnings in the log; if there were none, the last line."""
+    advice: Sequence[str]
+    """The most promising first; at the end, how the host was left."""
+
+
+def explain(
+    operation: Operation,
+    ended_in: State | None,
+    lines: Sequence[Activity],
+    wipe: Wipe | None = None,
+    *,
+    installer_failed: bool = False,
+    erased: Sequence[Activity] = (),
+) -> Failure | None:
+    """`ended_in`: the state in which the host failed; None if it did not. `wipe`: of this operation."""
+    if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
+        return None
+    milestone = MILESTONES.get(ended_in) if ended_in is not None else None
+    unchanged = milestone.left if milestone is not None else (TRAITS[operation.kind].stopped,)
+    left = [sentence.format(host=operation.hostname) for sentence in unchanged]
+    in_installer = ended_in in (State.PXE_BOOTED, State.INSTALLING)
+    if installer_failed and in_installer and operation.outcome is Outcome.FAILED:
+        left = []  # The reason says what the log shows about the disks.
+    left = with_erased(left, erased)
+    if wipe is not None and wipe.ordered_at is not None:
+        left = list(erased_data(wipe)) or left
+        # It says "Nothing is erased until then".
+        lines = [line for line in lines if line.event != Event.WIPE_UNDECIDED]
+    return Failure(
+        cause=operation.reason.cause or operation.outcome,
+        evidence=operation.reason.evidence,
+        lines=lines,
+        advice=[*operation.reason.advice, *left],
+    )
+
+
+def with_erased(left: Sequence[str], erased: Sequence[Activity]) -> list[str]:
+    """`erased`: the rows about disks that the live system has erased before the installer started."""
+    lost = [f"{capitalized(row.message)}." for row in erased]
+    return [*lost, *(sentence for sentence in left if not lost or sentence != NO_DISK)]
+
+
+def erased_data(wipe: Wipe) -> Iterator[str]:
+    """What is lost already."""
+    for states, sentence in (
+        ((DiskState.ERASED,), "Erased already: {disks}."),
+        ((DiskState.ERASING, DiskState.VERIFYING), "Partly erased, so its data is lost: {disks}."),
+        ((DiskState.WAITING,), "Not erased yet: {disks}."),
+    ):
+        if disks := wipe.described(*states):
+            yield sentence.format(disks=disks)

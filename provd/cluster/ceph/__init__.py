@@ -1,0 +1,1 @@
+"""The steps that let Ceph do without a node."""

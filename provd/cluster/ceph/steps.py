@@ -1,0 +1,155 @@
+"""Lets Ceph do without a member, and brings the member's services back."""
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.ok_to_stop.gate import Gate
+from provd.cluster.ok_to_stop.unavailable import earlier_ceph_turn
+from provd.domain.activity import Event
+from provd.domain.cluster.config_backup import CephServices
+from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed
+from provd.domain.lifecycle import ANSWERED
+from provd.host_os.ceph import osds as ceph
+from provd.host_os.ceph.health import until_healthy
+from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.profile.apply import HostProfiles, take_steps
+from provd.host_os.profile.steps import ceph_step
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+
+NOOUT_IS_SET = "Ceph has `noout` set for it, and does not replace its data."
+
+
+async def _services(context: Context) -> CephServices:
+    """Snapshots of earlier releases have them only among their files."""
+    snapshot = context.snapshot
+    if snapshot is not None and snapshot.facts.ceph.release:
+        return snapshot.facts.ceph
+    old = await context.services[SystemReader].settings(context, snapshot)
+    return old.ceph if old is not None else CephServices()
+
+
+async def _stop(context: Context) -> str:
+    node, services = context.node, await _services(context)
+    osds = await until_ceph_agrees(context)
+    async with context.services.admin.open_node(node) as session:
+        if osds and not services.release:
+            raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
+        await context.mark_unfinished(START_CEPH.name, "Its Ceph services are stopped.")
+        await context.mark_unfinished(END_NOOUT.name, NOOUT_IS_SET)
+        await ceph.stop_ceph(session.run, osds)
+    await context.report(Event.PROFILE_APPLIED, f"Ceph runs without {node} and does not move its data")
+    return "its OSDs stay on their disks"
+
+
+async def until_ceph_agrees(context: Context) -> Sequence[str]:
+    """Returns the OSDs of the member."""
+    await context.services[Gate].wait_for_turn(context, earlier_ceph_turn)
+    return await context.services[Gate].wait_for_ceph(await context.with_password())
+
+
+async def _end_noout(context: Context) -> None:
+    if not context.has_unfinished(END_NOOUT.name):
+        return
+    try:
+        await context.services.admin.run(ceph.end_noout_command(context.node))
+    except ClusterFailed as exc:
+        message = f"run `ceph osd unset-group noout {context.node}` on a node: {exc}"
+        raise context.incomplete(Event.CLUSTER_UNDO, message) from exc
+    await context.report(
+        Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"
+    )
+
+
+async def _undo_stop(context: Context) -> str | None:
+    left = None
+    try:
+        await _end_noout(context)
+        await context.resolve(END_NOOUT.name)
+    except Incomplete as exc:
+        left = str(exc)
+    if not _can_restart(context):
+        return left
+    if daemons := (await _services(context)).daemons:
+        async with context.services.admin.open_node(context.node) as session:
+            await ceph.create_daemons(session.run, daemons)
+        message = f"{context.node} has its Ceph services again: {', '.join(daemons)}"
+        await context.report(Event.CLUSTER_UNDO, message)
+    # The OSDs of a half-restored system did not run before this operation either.
+    snapshot = context.snapshot
+    was_whole = snapshot is not None and snapshot.operation_id == context.operation.id
+    if was_whole and await context.services[ClusterLeave].is_listed(context):
+        await context.resolve(START_CEPH.name)
+    return left
+
+
+def _can_restart(context: Context) -> bool:
+    return (
+        context.has_unfinished(START_CEPH.name)
+        and not context.has_left
+        and context.host.state not in ANSWERED
+    )
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.has_unfinished(END_NOOUT.name):
+        yield (
+            f"provd clears `noout` for {context.node}. If its OSDs do not come back, Ceph copies their data "
+            "to other OSDs."
+        )
+    if _can_restart(context):
+        yield f"provd creates the Ceph monitor and manager of {context.node} again."
+
+
+async def _start(context: Context) -> str:
+    services = await _services(context)
+    if not services.release:
+        await _end_noout(context)
+        result = "the old system reported no Ceph services"
+    else:
+        await context.include(WAIT_FOR_CEPH.name)
+        if context.plans(WAIT_FOR_CEPH.name):
+            await context.mark_unfinished(
+                WAIT_FOR_CEPH.name, "Ceph has not confirmed that it is healthy again."
+            )
+        step = ceph_step(context.services[HostProfiles].of(context.host), services)
+        result = await take_steps(context, context.run, [step])
+    await context.resolve(END_NOOUT.name)
+    return result
+
+
+async def _wait(context: Context) -> str:
+    try:
+        if context.has_unfinished(START_CEPH.name):
+            raise ProfileFailed(f"Ceph cannot recover until the services of {context.node} run")
+        health = await until_healthy(context.run, partial(context.report, Event.OPERATION_WAITS))
+    except ProfileFailed as exc:
+        raise context.incomplete(Event.PROFILE_FAILED, str(exc)) from exc
+    await context.report(Event.PROFILE_APPLIED, f"Ceph has recovered: {health}")
+    return health
+
+
+STOP_CEPH = Step(
+    name="stop_ceph",
+    title="Stop its Ceph services",
+    do=_stop,
+    is_irreversible=True,
+    when=lambda it: it.options.safeguards.ceph,
+    undo=Undo(_undo_stop, 30),
+    on_cancel=_on_cancel,
+)
+START_CEPH = Step(
+    name="start_ceph",
+    title="Start its Ceph services",
+    do=_start,
+    when=lambda it: it.joins and (it.options.safeguards.ceph or "start_ceph" in it.owed),
+    restores=True,
+)
+WAIT_FOR_CEPH = Step(
+    name="wait_for_ceph",
+    title="Wait until Ceph is healthy",
+    do=_wait,
+    when=lambda it: START_CEPH.when(it) or (it.joins and "wait_for_ceph" in it.owed),
+)
+END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)

@@ -1,0 +1,53 @@
+"""Removes what provd has stored about a cluster that it no longer manages."""
+
+from provd.domain.errors import Conflict
+from provd.domain.text.wording import listed
+from provd.domain.updates.schedule import RunResult
+from provd.store import operations
+from provd.store.admin import accounts
+from provd.store.cluster import (
+    created_cluster,
+    imported_nodes,
+    node_machines,
+    nodes,
+    paused_replication,
+    temporary_options,
+)
+from provd.store.database import Db
+from provd.store.guests import infrastructure_guests
+from provd.store.host_changes import Change
+from provd.store.recovery import forecast
+from provd.store.updates import rollouts, schedule
+
+
+def require_no_operations(db: Db) -> None:
+    """Raises `Conflict`. An operation must not see another cluster than the one that it has started with."""
+    if waiting := ", ".join(one.hostname for one in operations.active(db)):
+        raise Conflict(f"cancel the operations of these hosts first: {waiting}")
+
+
+def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
+    """The machines of its members stay known, so that none is erased unchecked.
+
+    A cluster that the configuration names keeps its accounts and certificates.
+    """
+    created_cluster.forget(change.db)
+    accounts.follow_cluster(change.db, configured_fingerprint)
+    node_machines.retire(change.db)
+    rollouts.end(change.db, change.at)  # it would go on with the next cluster
+    schedule.remove(change.db)
+    schedule.end_run(change.db, RunResult.UNFINISHED, "the cluster was removed from provd", change.at)
+    nodes.forget(change.db, [one.name for one in nodes.everyone(change.db)])
+    imported_nodes.replace_all(change.db, ())
+    infrastructure_guests.forget(change.db)
+    forecast.forget(change.db)
+    for vmid in temporary_options.by_guest(change.db):  # The next cluster has other guests with these IDs.
+        temporary_options.forget(change.db, vmid)
+
+
+def not_undone(db: Db) -> list[str]:
+    """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
+    sentences = [paused.warning for paused in paused_replication.by_guest(db).values() if paused.jobs]
+    for vmid, options in temporary_options.by_guest(db).items():
+        sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
+    return sentences

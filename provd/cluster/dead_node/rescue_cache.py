@@ -1,0 +1,36 @@
+"""Keeps the slow answers of a rescue plan for the next plan, and for the operation that carries it out."""
+
+from collections.abc import Mapping
+
+import trio
+from attrs import Factory, define, field, frozen
+
+from provd.cluster.dead_node.power_check import SignsOfLife
+from provd.domain.hosts import Host
+from provd.proxmox.read.backups import BackupContent, ListedBackup
+from provd.proxmox.read.guests import StorageDefinition
+
+REMEMBERED_SECONDS = 900.0
+
+
+@define
+class Remembered:
+    """What takes long to ask again. Before each move, the operation lists the backup, and looks for life."""
+
+    until: float
+    opened: dict[ListedBackup, BackupContent] = Factory(dict)
+    life: SignsOfLife | None = None
+    storages: Mapping[str, StorageDefinition] = Factory(dict)
+    """Each plan reads them again, so only its operation uses these."""
+
+
+@frozen(eq=False)
+class RescueCache:
+    _by_host: dict[str, Remembered] = field(init=False, factory=dict)
+
+    def of(self, host: Host) -> Remembered:
+        """Return what is known about a dead host. After `REMEMBERED_SECONDS`, that is nothing again."""
+        memory = self._by_host.get(host.hostname)
+        if memory is None or memory.until < trio.current_time():
+            memory = self._by_host[host.hostname] = Remembered(trio.current_time() + REMEMBERED_SECONDS)
+        return memory

@@ -1,0 +1,13 @@
+"""The step that ends a move to new hardware which the owner has called off."""
+
+from provd.domain.activity import Event
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.store.recovery import move
+
+
+async def _end(context: Context) -> None:
+    await context.report(Event.MOVE_ENDED, f"{context.node} stays on its old disk")
+
+
+GO_BACK = Step(name=move.WAITS, title="Keep its old disk", do=_end, when=lambda it: move.WAITS in it.owed)

@@ -1,0 +1,93 @@
+"""Shuts the guests of a member down, restarts it, and starts them again. All functions can be repeated."""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from importlib.resources import files
+
+from attrs import frozen
+
+from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes
+from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.host_os.apt.commands import HEAD, restart_command
+from provd.host_os.apt.replies import named_facts
+from provd.host_os.scripts import Run
+from provd.operations.context import Context
+from provd.proxmox.read.roles import FUNCTIONS
+from provd.proxmox.ssh.shell import shell
+
+_SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'
+
+
+@frozen(kw_only=True)
+class Progress:
+    boot_id: str
+    has_begun: bool
+    is_busy: bool
+    """Its guests are shutting down, or start again after a refusal."""
+    refusal: str
+    """Why it has not restarted, as a clause. Empty: it has, or still will."""
+    starts_guests: bool
+    """Its boot has not ended."""
+    started: frozenset[int]
+    """The guests that ran right after it had started them by itself."""
+
+
+@frozen
+class Restart:
+    """All methods raise `ClusterFailed`."""
+
+    run: Run
+    name: str
+    node: str
+
+    async def running_guests(self) -> frozenset[int]:
+        return _vmids((await self._call("guests"))["guests"])
+
+    async def begin(
+        self, boot_id: str, guests: Collection[int], seconds: float, votes: RequiredVotes = NO_VOTES
+    ) -> None:
+        """No-op after that boot. Each guest may take `seconds`, and is never stopped hard.
+
+        If any guest still runs then, or the others lack `votes`, the member starts them again and stays on.
+        """
+        job = (self.node, _listed(guests), str(round(seconds)), restart_command(boot_id))
+        await self._call("begin", boot_id, *job, str(votes.count), _listed(votes.absent), str(votes.qdevice))
+
+    async def progress(self) -> Progress:
+        found = await self._call("state")
+        if not any(found["boot"]):  # It would count as another boot.
+            raise ClusterFailed(f"{self.node} did not report the ID of its boot")
+        return Progress(
+            boot_id="".join(found["boot"]),
+            has_begun=bool(found["begun"]),
+            is_busy=bool(found["busy"]),
+            refusal=one_line(": ".join(reversed(found["refusal"]))),
+            starts_guests=bool(found["starting"]),
+            started=_vmids(found["started"]),
+        )
+
+    async def withdraw(self, boot_id: str) -> bool:
+        """False: it is too late."""
+        return bool((await self._call("withdraw", boot_id))["withdrawn"])
+
+    async def start_guests(self, guests: Collection[int]) -> Mapping[int, str]:
+        """In their configured order. Returns the errors that Proxmox VE has named."""
+        said = "\n".join((await self._call("start", self.node, _listed(guests)))["said"])
+        return {int(vmid): one_line(why) for vmid, why in re.findall(r" ([0-9]{1,9}) failed: (.*)", said)}
+
+    async def _call(self, verb: str, *words: str) -> Mapping[str, Sequence[str]]:
+        return named_facts(await self.run(shell(_SCRIPT, verb, self.name, *words)))
+
+
+def _listed(guests: Collection[int]) -> str:
+    return ",".join(map(str, sorted(guests)))
+
+
+def _vmids(lines: Sequence[str]) -> frozenset[int]:
+    return frozenset(map(int, re.findall(r"[0-9]{1,9}", ",".join(lines))))
+
+
+def restart_of(context: Context) -> Restart:
+    """Return the reboot that this operation gives its node."""
+    return Restart(context.ask, context.run_name, context.node)

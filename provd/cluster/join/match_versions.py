@@ -1,0 +1,306 @@
+"""Brings a new system to the package versions of the other members, and judges by the result."""
+
+from collections.abc import Iterator, Sequence
+from datetime import timedelta
+from functools import partial
+
+import trio
+from attrs import frozen
+
+from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.cluster.last_node.revival import revival_of
+from provd.cluster.membership_lock import MembershipLock
+from provd.domain.activity import Event, Level
+from provd.domain.checks import Check
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
+from provd.domain.text.wording import duration
+from provd.domain.updates.packages import Updates
+from provd.domain.updates.versions import RUN_MACHINES, Lag, Versions, lags, newest
+from provd.host_os.apt import commands, version_cap
+from provd.host_os.apt import run as apt
+from provd.host_os.apt.checks import FINISH_PACKAGES, check_updates
+from provd.host_os.apt.commands import READ_SECONDS
+from provd.host_os.apt.replies import parse_updates
+from provd.host_os.restore.apt.packages import installed
+from provd.host_os.restore.kernel import drivers
+from provd.host_os.restore.operation_plan import restore_plan
+from provd.host_os.scripts import HELPERS
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.proxmox.read.versions import Installed, installed_command, parse_installed
+from provd.proxmox.ssh.shell import shell
+from provd.store import steps, unfinished_steps
+from provd.store.database import Db, now
+from provd.store.updates import version_lags as stored_lags
+from provd.store.updates.pending import failed_kernels
+from provd.system.ssh import Completed
+
+INSTALL_SECONDS = 3600.0
+KEY_NEEDED = timedelta(hours=2)
+"""apt only starts if the temporary SSH key lasts for the installation, the restart and the join."""
+MOST_NAMED = 8
+
+UNFINISHED = "provd has not seen it reach the package versions of the cluster."
+
+
+@frozen(kw_only=True)
+class Plan:
+    found: Updates
+    limited: bool
+    """It was made with the ceiling."""
+    checks: Sequence[Check]
+    left: Sequence[Lag]
+    """What would still be behind."""
+
+    @property
+    def is_refused(self) -> bool:
+        """A repository that fails does not matter if the others have what is needed."""
+        return any(one.blocks for one in self.checks if one.name != "repositories")
+
+    @property
+    def drawbacks(self) -> tuple[bool, int, int]:
+        return self.is_refused, len(self.left), sum(not one.new for one in self.found.packages)
+
+
+async def _match(context: Context) -> str:
+    if context.services.access.creates(context.host):
+        return "it is the first node"
+    context = await context.with_password()
+    try:
+        return await _catch_up(context)
+    except ClusterFailed as exc:
+        error = exc
+    message = f"provd could not compare the packages of {context.node} with those of the cluster: {error}"
+    if context.has_unfinished(
+        MATCH_VERSIONS.name
+    ):  # apt may have left a system that must not restart or join.
+        raise UpdateFailed(message) from error
+    if revival_of(context) is not None:  # A repair has no other node to compare it with.
+        wanted, _ = await _read_wanted(context)
+        await record_lags(context, [Lag(name, "", version) for name, version in wanted.items()])
+    raise context.incomplete(Event.UPDATE_NOTE, message) from error
+
+
+async def _catch_up(context: Context) -> str:
+    has_begun, obstacles = False, []
+    if context.has_unfinished(MATCH_VERSIONS.name):
+        if has_begun := await apt.has_started(context):
+            obstacles = await _follow(context)
+        else:
+            await apt.wait_for_apt(context)  # That of an earlier attempt may still run.
+            await _prepare_restart(context)
+    wanted, unread = await _read_wanted(context)
+    own = await read_installed(context)
+    if lags(own.versions, wanted) and not has_begun:
+        has_begun, obstacles = await _install(context, own, wanted)
+        own = await read_installed(context)
+    if ahead := lags(wanted, own.versions, RUN_MACHINES):
+        newer = ", ".join(f"{one.name} {one.wanted} instead of {one.has}" for one in ahead)
+        message = (
+            f"{context.node} is newer than the cluster: it has {newer}. "
+            "Virtual machines that start there may not migrate until you run `provd cluster update`"
+        )
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    if behind := lags(own.versions, wanted):
+        obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
+        await record_lags(context, behind)
+        raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
+    result = "it is not behind the other nodes"
+    if has_begun:
+        result = f"updated to pve-manager {own.versions['pve-manager']}"
+    return f"{result}, but was not compared with {', '.join(unread)}" if unread else result
+
+
+async def record_lags(context: Context, behind: Sequence[Lag]) -> None:
+    """The owner accepts them by dismissing the leftover of this step."""
+    await context.fleet.change(lambda change: stored_lags.put(change.db, context.operation.id, behind))
+
+
+async def _read_cluster(context: Context) -> Cluster:
+    """It waits for a cluster that does not answer, as the join would."""
+
+    async def read() -> Cluster:
+        return await context.services.admin.cluster(context.password, avoid=context.node)
+
+    async def silence(_: frozenset[str]) -> None:
+        await read()
+
+    try:
+        return await read()
+    except ClusterFailed:
+        if not context.has_temporary_key:
+            raise
+    await context.services[MembershipLock].acquire(context.operation, silence)
+    await context.services[MembershipLock].release(context.operation)
+    return await read()
+
+
+async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
+    """Also returns the members that did not answer: one that has just joined is unreachable for a minute."""
+    if revival_of(context) is not None:
+        plan = await restore_plan(context)
+        saved = installed(plan.old) if plan is not None else {}
+        return newest([{name: one.version for name, one in saved.items() if one.version}]), []
+    if not context.has_temporary_key and not context.avoided_node:
+        return context.store.read(partial(_missed, context)), []
+    found, unread = [], {}
+    for node in (await _read_cluster(context)).without_node(context.node).nodes:
+        if not node.online:
+            unread[node.name] = "it is offline"
+            continue
+        try:
+            found.append(
+                await context.services.admin.versions(node.name, context.password, avoid=context.node)
+            )
+        except ClusterFailed as exc:
+            unread[node.name] = str(exc)
+    reasons = "; ".join(f"{name}: {why}" for name, why in unread.items())
+    if not found:
+        raise ClusterFailed(reasons or "it has no other node")
+    if unread:
+        message = f"provd could not compare the packages with those of {reasons}"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    return newest(found), list(unread)
+
+
+def _missed(context: Context, db: Db) -> Versions:
+    """What the only node had before its replacement. Its saved settings may be of the new system by now."""
+    return stored_lags.wanted(db, context.host_id, steps.last_planned(db, context.host_id, *BEGIN_A_SYSTEM))
+
+
+async def read_installed(context: Context) -> Installed:
+    return parse_installed(await _run(context, installed_command()))
+
+
+async def _run(context: Context, command: str, stdin: bytes = b"") -> Completed:
+    with trio.move_on_after(READ_SECONDS):
+        return await context.run(command, stdin)
+    raise ClusterFailed(f"{context.node} did not answer within {duration(READ_SECONDS)}")
+
+
+async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[bool, list[str]]:
+    """Returns whether apt has run, and sentences about what was in its way."""
+    expiry = context.services.keys.expiry(context) if context.has_temporary_key else None
+    if expiry is not None and expiry - now() < KEY_NEEDED:
+        return False, ["The temporary SSH key expires too soon for an update before the join."]
+    await apt.wait_for_apt(context)
+    plan = await _plan(context, own, wanted, limited=False)
+    listed = await _run(context, version_cap.offers_command(wanted))
+    if listed.exit_status != 0 and not plan.is_refused:  # Without a ceiling, it could overtake the cluster.
+        return False, [f"apt-cache could not list the available versions: {listed.last_lines}."]
+    offers = version_cap.parse_offers(listed.stdout)
+    if pins := version_cap.ceiling(wanted, offers, own.sources):
+        if (done := await _run(context, version_cap.write_command(), pins.encode())).exit_status != 0:
+            raise ClusterFailed(done.last_lines)
+        plan = min(await _plan(context, own, wanted, limited=True), plan, key=lambda it: it.drawbacks)
+    problems = (one for one in plan.checks if one.blocks or (one.name == "repositories" and one.advice))
+    obstacles = [f"{one.message} {one.advice}".strip() for one in problems]
+    if plan.is_refused or plan.left == lags(own.versions, wanted):
+        return False, obstacles
+    if removed := ", ".join(one.name for one in plan.found.packages if not one.new):
+        await context.report(Event.UPDATE_NOTE, f"the update removes {removed}", Level.WARNING)
+    if not context.has_temporary_key:  # Packages restart corosync and pve-cluster.
+        await context.services[MembershipLock].acquire(context.operation)
+    await context.mark_unfinished(MATCH_VERSIONS.name, UNFINISHED)
+    await apt.start(context, plan.found, limited=plan.limited)
+    return True, [*obstacles, *await _follow(context)]
+
+
+async def _plan(context: Context, own: Installed, wanted: Versions, *, limited: bool) -> Plan:
+    found = parse_updates(await _run(context, commands.read_command(refresh=not limited, limited=limited)))
+    after = {**own.versions, **{one.name: one.new for one in found.packages if one.old and one.new}}
+    return Plan(
+        found=found, limited=limited, checks=check_updates(context.node, found), left=lags(after, wanted)
+    )
+
+
+async def _follow(context: Context) -> list[str]:
+    """Returns why apt has failed."""
+    failure = None
+    try:
+        await apt.finish(context, INSTALL_SECONDS)
+    except UpdateFailed as exc:
+        failure = exc.reason
+    await _prepare_restart(context, failure)
+    return [] if failure is None else [f"{': '.join([failure.cause, *failure.evidence]).rstrip('.')}."]
+
+
+async def _prepare_restart(context: Context, failure: Reason | None = None) -> None:
+    """Follows each run of apt. A system with unfinished packages must not restart or join."""
+    found = parse_updates(await _run(context, commands.read_command(refresh=False)))
+    if found.is_unfinished:
+        failure = failure or Reason(f"{context.node} has unfinished packages", evidence=found.apt_errors)
+        advice = f"On {context.node}, read /var/log/apt/term.log. {FINISH_PACKAGES}"
+        raise UpdateFailed(failure.cause, evidence=failure.evidence, advice=[advice])
+    if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
+        await _keep_drivers(context, found)
+        await _avoid_failed_kernel(context, found)
+    if found.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
+        raise ClusterFailed(done.last_lines)
+
+
+async def _avoid_failed_kernel(context: Context, found: Updates) -> None:
+    """A new system restarts without a trial, so it would have no way back."""
+    if node := context.store.read(failed_kernels).get(found.next_kernel):
+        await drivers.pin(partial(_run, context), found.kernel)
+        message = (
+            f"kernel {found.next_kernel} did not work on {node}, so provd has pinned {found.kernel}. It gets "
+            f"no newer one until you run `provd host restart --unpin-kernel {context.node}`"
+        )
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+
+
+async def _keep_drivers(context: Context, found: Updates) -> None:
+    """DKMS skips a kernel without headers, and one of its drivers may carry the management network."""
+    try:
+        with trio.fail_after(INSTALL_SECONDS):
+            missing = await drivers.build_or_stay(context.run, found.kernel)
+    except (ProfileFailed, trio.TooSlowError) as exc:
+        why = str(exc) or "it took too long"
+        cause = f"provd could not give kernel {found.next_kernel} the DKMS drivers: {why}"
+        raise UpdateFailed(cause, advice=["Install the headers of that kernel on the host."]) from exc
+    if not missing:
+        return
+    lacks = f"kernel {found.next_kernel} lacks the DKMS drivers {missing}"
+    message = (
+        f"{lacks}, so provd has pinned {found.kernel}. Install the headers of the new kernel, then run "
+        f"`provd host restart --unpin-kernel {context.node}`"
+    )
+    await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+
+
+async def _holds_and_pins(context: Context, own: Installed, behind: Sequence[Lag]) -> list[str]:
+    names = {one.name for one in behind}
+    pinned = version_cap.parse_offers((await _run(context, version_cap.offers_command(names))).stdout).pinned
+    found = []
+    if held := " ".join(sorted(names & own.held)):
+        found.append(f"provd respects your hold: release it with `apt-mark unhold {held}`.")
+    if listed := ", ".join(sorted(names & pinned)):
+        found.append(f"provd respects your pin of {listed}: change it in /etc/apt/preferences.d.")
+    return found
+
+
+def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) -> str:
+    first = sorted(behind, key=lambda it: it.name not in ("pve-manager", *RUN_MACHINES))[:MOST_NAMED]
+    more = f" and {len(behind) - len(first)} more" if len(behind) > len(first) else ""
+    why = " ".join(obstacles) or "apt finds nothing newer. Give it the repositories of the other nodes."
+    return (
+        f"{node} has older packages than the cluster: {', '.join(map(str, first))}{more}. {why} "
+        "Then repair the host"
+    )
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.has_unfinished(MATCH_VERSIONS.name):
+        yield apt.RUNS_ON.format(node=context.node)
+
+
+MATCH_VERSIONS = Step(
+    name=unfinished_steps.MATCH_VERSIONS,
+    title="Update it to the cluster's versions",
+    do=_match,
+    when=lambda it: it.joins,
+    keeps_login=True,
+    on_cancel=_on_cancel,
+)

@@ -1,0 +1,64 @@
+"""Archives the files of a member that its rebuild does not restore."""
+
+import trio
+
+from provd.domain.activity import Event
+from provd.domain.cluster.config_backup import Archive
+from provd.domain.errors import ProfileFailed, SshFailed, StoreError, StoreUnavailable
+from provd.domain.text import wording
+from provd.host_os.config_backup.archives import outgrown
+from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.unpackaged_files import apart_from_trees
+from provd.host_os.restore.coverage import to_archive
+from provd.operations.context import Context
+from provd.operations.step import Step
+from provd.store.host_os import config_backup
+
+ADVICE = (
+    "Repair that, and rebuild it again. Its checks list what fits into the archive.",
+    "To rebuild it without these files, lower `proxmox.archive_limit`, or set it to 0.",
+)
+
+
+async def _archive(context: Context) -> str:
+    archives = context.services[SystemReader].archives
+    try:
+        archive = archives.taken_by(context.host, context.operation) or await _take(context)
+    except StoreUnavailable:
+        raise
+    except (ProfileFailed, SshFailed, StoreError) as exc:
+        cause = f"the files of the old system were not archived, so nothing was erased: {exc}"
+        raise ProfileFailed(cause, advice=ADVICE) from exc
+    if archive is None:
+        return "it has none that need it"
+    result = f"{wording.counted(archive.files, 'file')} with {wording.size(archive.size)}"
+    message = f"archived {result} of the old system, until {archive.expires_at:%Y-%m-%d}"
+    await context.report(Event.ARCHIVE_SAVED, message)
+    return result
+
+
+async def _take(context: Context) -> Archive | None:
+    """The room is what the checks have promised, even if provd's disk has filled up since."""
+    old_system, room = context.services[SystemReader], context.safeguards.archive_room
+    own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
+    if own is None or not own.has_archive:
+        raise ProfileFailed("provd could not list them")
+    plan = old_system.plan(context.host, await old_system.open(own), own.facts.restore, room)
+    wanted = await trio.to_thread.run_sync(to_archive, plan)
+    if (announced := context.safeguards.unarchived) is not None and wanted.unarchived - announced:
+        raise outgrown(wanted.unarchived - announced, room)
+    if not (wanted.promised or wanted.usual):
+        return None
+    apart = await trio.to_thread.run_sync(apart_from_trees, plan.old)
+    async with context.services.admin.open_node(context.node) as session:
+        return await old_system.archives.take(
+            session, context.host, context.operation, wanted, room, context.report, apart
+        )
+
+
+ARCHIVE = Step(
+    name="archive",
+    title="Archive its other files",
+    do=_archive,
+    when=lambda it: it.options.safeguards.archive_room > 0,
+)

@@ -1,0 +1,127 @@
+"""Takes the snapshot of a member before it leaves."""
+
+import trio
+from attrs import evolve
+
+from provd.cluster.ceph.steps import START_CEPH, STOP_CEPH
+from provd.cluster.join.weighted_votes import RESTORE_VOTES, own_votes
+from provd.cluster.leave.leave import ClusterLeave
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.config_backup import ConfigBackup, Membership, NodeFacts
+from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import ANSWERED
+from provd.domain.operations import Operation, OperationOptions
+from provd.domain.provisioning.restore import Restore
+from provd.host_os.config_backup.collect import READ_SECONDS
+from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.saved_system import Settings
+from provd.operations.context import Context
+from provd.operations.step import Step, Undo
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+
+CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
+CLEAN_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, choose a clean system."
+
+
+def begin_config_backup(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+    """Save what the cluster says about a member. The step adds what the member itself says."""
+    member, db = options.member, change.db
+    assert member is not None
+    entry = Membership(
+        nodeid=member.nodeid,
+        votes=own_votes(db, host.id, member.votes),
+        links=dict(member.links),
+        keep_entry=options.keep_entry,
+    )
+    new = config_backup.add(
+        db, host.id, operation.id, NodeFacts(restore=options.restore, membership=entry), change.at
+    )
+    if (pinned := config_backup.pinned(db, host.id)) is None:
+        config_backup.pin(db, host.id, new)
+    else:
+        config_backup.set_facts(db, pinned.id, evolve(pinned.facts, membership=entry))
+
+
+def choose_restore(change: Change, host: Host, restore: Restore) -> None:
+    """The choice stays with the snapshot, so that a retry or a repair knows it."""
+    if (pinned := config_backup.pinned(change.db, host.id)) is not None:
+        config_backup.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore, revival=None))
+
+
+async def _take(context: Context) -> str:
+    old_system = context.services[SystemReader]
+    own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
+    assert own is not None, "it is begun when the operation starts"
+    settings = await old_system.settings(context, own) or await _read(context)
+    if settings is None:
+        return "without its files"
+    pinned = context.snapshot or own
+    source = pinned if await _is_usable(context, pinned) else own
+    # Ceph services that were added since the pinned snapshot must come back, too.
+    ceph = pinned.facts.ceph | settings.ceph
+    saved = f"saved {len(settings.files)} files with settings of the old system"
+
+    def write(change: Change) -> None:
+        config_backup.set_tree(change.db, own.id, tree)
+        for one in (own, source):
+            config_backup.set_facts(change.db, one.id, evolve(one.facts, ceph=ceph))
+        config_backup.pin(change.db, context.host_id, source.id)
+        change.note(context.activity(Event.SETTINGS_SAVED, saved))
+
+    async with old_system.snapshots.saving(settings) as tree:
+        await context.fleet.change(write)
+    if settings.ceph.release:
+        await context.include(STOP_CEPH.name, START_CEPH.name)
+    if source.id == own.id:
+        return f"{len(settings.files)} files"
+    older = f"this system is only half restored, so it gets the settings saved on {source.taken_at:%Y-%m-%d}"
+    await context.report(Event.SETTINGS_SAVED, older, Level.WARNING)
+    return older
+
+
+async def _is_usable(context: Context, snapshot: ConfigBackup) -> bool:
+    try:
+        return await context.services[SystemReader].settings(context, snapshot) is not None
+    except Incomplete:
+        return False
+
+
+async def _read(context: Context) -> Settings | None:
+    """Raises `ProfileFailed`, unless the operator knew that the settings may be lost."""
+    password = (await context.with_password()).password
+    try:
+        with trio.fail_after(READ_SECONDS):
+            return await context.services[SystemReader].read(context.node, password)
+    except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+        cause = f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
+        if context.safeguards.saved_settings:
+            advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else CLEAN_WITHOUT_SETTINGS
+            raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc
+        await context.report(Event.SETTINGS_NOT_SAVED, cause, Level.WARNING)
+        return None
+
+
+async def _unpin(context: Context) -> None:
+    """A host that fails while it is still a whole member needs a new snapshot next time."""
+    pinned = context.snapshot
+    if pinned is None or pinned.operation_id != context.operation.id:
+        return
+    if (
+        context.host.state in ANSWERED
+        or context.has_unfinished(START_CEPH.name)
+        or context.has_unfinished(RESTORE_VOTES.name)
+    ):
+        return
+    if await context.services[ClusterLeave].is_listed(context):
+        await context.fleet.change(lambda change: config_backup.unpin(change.db, context.host_id))
+
+
+SNAPSHOT = Step(
+    name="snapshot",
+    title="Save its settings",
+    do=_take,
+    when=lambda it: it.is_member,
+    undo=Undo(_unpin, 5, is_harmless=True),
+)

@@ -1,0 +1,1 @@
+"""What a rescued guest has left on its node."""

@@ -1,0 +1,105 @@
+"""Records where a rescued guest comes from, and keeps that record in step with the node."""
+
+from collections.abc import Collection
+from datetime import datetime
+
+from attrs import evolve
+
+from provd.cluster.rescued_guests.devices import is_same_guest
+from provd.cluster.rescued_guests.observe import HomeObservation
+from provd.domain.guests.recovery_options import GONE, GuestCondition, Place
+from provd.domain.hosts import HostId
+from provd.domain.recovery.failback import OldVolume, PendingUndo, RescuedGuest
+from provd.proxmox.read.guests import StoredGuest
+from provd.store import hosts, unfinished_steps
+from provd.store.database import Db
+from provd.store.host_changes import Change
+from provd.store.recovery import failback
+
+
+def remember_home(
+    change: Change,
+    host_id: HostId,
+    stored: StoredGuest,
+    found: GuestCondition,
+    *,
+    dropped: Collection[str],
+    data_at: datetime | None,
+) -> None:
+    """`dropped` are the keys that it leaves. `data_at` is the time of its backup or replica.
+
+    It can be repeated: what an earlier attempt has taken out of the configuration stays in the record.
+    """
+    db, config, host = change.db, stored.config, hosts.get(change.db, host_id)
+    records = failback.by_host(db, stored.vmid)
+    before, places = records.pop(host_id, None), {one.key: one.place for one in found.volumes}
+    comes_along = {key for key, it in places.items() if it in (Place.SHARED, Place.UNREACHABLE)} - {*dropped}
+    has_other_home = any(one.returns and is_same_guest(one, stored) for one in records.values())
+    guest = RescuedGuest(
+        vmid=stored.vmid,
+        kind=stored.kind,
+        name=found.name,
+        at=change.at,
+        data_at=data_at,
+        machine=str(host.mac),
+        settings={key: value for key, value in config.settings.items() if key != "cipassword"},
+        left=tuple(line for line in (*config.settings.items(), *config.raw) if line[0] in dropped),
+        volumes=tuple(
+            OldVolume(key=one.key, name=one.name, may_be_dead=places.get(one.key) in (None, *GONE))
+            for one in config.volumes()
+            if one.storage and not one.is_cdrom and one.key not in comes_along
+        ),
+        returns=not has_other_home and unfinished_steps.home_of(db, stored.vmid) in (None, host_id),
+    )
+    if before is not None and is_same_guest(before, stored):
+        left = tuple(dict.fromkeys([*before.left, *guest.left]))
+        if stored.node.lower() != host.hostname:
+            guest = evolve(before, left=left, data_at=data_at or before.data_at)
+        else:
+            waiting = [one for one in before.volumes if one.key in dict(before.left)]
+            volumes = tuple({one.name: one for one in (*waiting, *guest.volumes)}.values())
+            settings = dict(before.left) | guest.settings
+            guest = evolve(guest, left=left, volumes=volumes, settings=settings, owed=before.owed)
+    if before is not None:
+        names = {one.name for one in guest.volumes}
+        failback.put_spares(
+            db, host_id, before.spares(one for one in before.volumes if one.name not in names)
+        )
+    failback.put(db, host_id, guest)
+
+
+def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
+    """The guest is back with this configuration. Only what an earlier rescue has left stays in its record."""
+    if (guest := failback.of(db, host_id).get(stored.vmid)) is None:
+        return
+    lines = {*stored.config.settings.items(), *stored.config.raw}
+    used = {one.name for one in stored.config.volumes()}
+    guest = evolve(
+        guest,
+        left=tuple(line for line in guest.left if line not in lines),
+        volumes=tuple(one for one in guest.volumes if one.name not in used),
+    )
+    if guest.left or guest.owed != PendingUndo():
+        failback.put(db, host_id, guest)
+    else:
+        failback.release(db, host_id, guest)
+
+
+def restore_record(db: Db, host_id: HostId, vmid: int, before: RescuedGuest | None) -> None:
+    """Takes `remember_home` back, for a guest that has not moved."""
+    failback.forget(db, host_id, vmid)
+    if before is not None:
+        failback.put(db, host_id, before)
+        for one in before.volumes:
+            failback.forget_spare(db, host_id, one.name)
+
+
+def save_observation(db: Db, host_id: HostId, look: HomeObservation) -> None:
+    for guest in failback.of(db, host_id).values():
+        if (now := look.verified(guest)) != guest:
+            failback.put(db, host_id, now)
+    for spare in failback.spares(db, host_id):
+        now = look.verified(evolve(spare.guest, volumes=(spare.volume,)))
+        if now.volumes != (spare.volume,):
+            failback.forget_spare(db, host_id, spare.volume.name)
+            failback.put_spares(db, host_id, now.spares(now.volumes))

@@ -1,0 +1,77 @@
+"""Renames the old volumes of a host before a migration brings others with their names."""
+
+from collections.abc import Sequence
+
+import trio
+
+from provd.cluster.drain.migrate import MIGRATION_SECONDS
+from provd.cluster.old_volumes.rename_command import rename_command
+from provd.cluster.rescued_guests import storage_route
+from provd.cluster.rescued_guests.devices import HomeNode
+from provd.cluster.rescued_guests.observe import HomeObservation, observe_home
+from provd.cluster.rescued_guests.record import save_observation
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import ClusterFailed, Conflict, SshFailed
+from provd.domain.recovery.failback import RescuedGuest, Spare
+from provd.domain.recovery.old_volume_names import dated
+from provd.domain.text.wording import duration
+from provd.operations.context import Context
+from provd.proxmox.read.probe import run_on
+from provd.store.recovery import failback
+from provd.system.ssh import Completed
+
+
+async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObservation:
+    """It saves which old volumes are gone or renamed, before a migration can use their names."""
+    look = await observe_home(context.services.admin, context.host, [guest])
+    await context.fleet.change(lambda change: save_observation(change.db, context.host_id, look))
+    return look
+
+
+async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volumes: Sequence[str]) -> None:
+    """Raises `ClusterFailed`, `SshFailed` and `Conflict`."""
+    names = {
+        it.volume.name: dated(it.volume.name, it.guest.at)
+        for it in _kept(context)
+        if it.volume.name in volumes
+    }
+    if not names:
+        return
+    for old, new in names.items():
+        await context.report(Event.GUEST_MOVES, f"renaming the old volume {old} on {home.node} to {new}")
+        command = rename_command(guest.vmid, old, new)
+        if (done := await run_slow(context, home.node, command)).exit_status != 0:
+            raise ClusterFailed(storage_route.not_renamed(old, home, done.last_lines))
+    after = (await observe_and_save(context, guest)).home
+    for old, new in names.items():
+        if after.has(old) or not after.has(new):
+            raise ClusterFailed(f"{home.node} does not list its old volume {old} as {new}")
+
+
+async def make_way_back(context: Context, guest: Guest) -> str:
+    """A guest that was parked can have got other names. Returns why it must not migrate back."""
+    if (record := next((one.guest for one in _kept(context) if one.guest.vmid == guest.vmid), None)) is None:
+        return ""
+    try:
+        look = await observe_and_save(context, record)
+        if (stored := look.configs.get(guest.vmid)) is None or stored.node == look.home.node:
+            return ""
+        kept = {one.volume.name for one in _kept(context)}
+        volumes, obstacle = storage_route.in_the_way(stored, look.home, storage_route.Route(), kept)
+        if not obstacle:
+            await make_way(context, record, look.home, volumes)
+    except (ClusterFailed, SshFailed, Conflict) as exc:
+        return str(exc)
+    return obstacle
+
+
+def _kept(context: Context) -> list[Spare]:
+    return context.store.read(lambda db: failback.old_volumes(db, context.host_id))
+
+
+async def run_slow(context: Context, node: str, command: str) -> Completed:
+    """Run a command that may take as long as a migration. Raises `ClusterFailed` and `SshFailed`."""
+    with trio.move_on_after(MIGRATION_SECONDS):
+        return await run_on(context.services.admin, node, command)
+    raise ClusterFailed(f"{node} did not answer within {duration(MIGRATION_SECONDS)}")

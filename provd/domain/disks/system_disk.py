@@ -1,0 +1,14 @@
+"""Tells the mounts and devices of the system disk from those of data disks."""
+
+import re
+from collections.abc import Collection
+
+SYSTEM_MOUNTS = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
+"""A new system has its own file systems for these."""
+
+
+def is_system_device(source: str, system_devices: Collection[str], root_pool: str) -> bool:
+    """Whether a device or dataset is one of these devices, in the root pool or in the group `pve`."""
+    name = re.sub(r"/dev/disk/by-(\w+)/", lambda by: f"{by[1].upper()}=", source.replace('"', ""))
+    in_pool = bool(root_pool) and name.removeprefix("/dev/zvol/").split("/")[0] == root_pool
+    return in_pool or name in system_devices or bool(re.match(r"/dev/pve/|/dev/mapper/pve-(?!-)", name))

@@ -1,0 +1,35 @@
+"""Builds the parts that save, restore and set up the system of a node."""
+
+from attrs import frozen
+
+from provd.host_os.config_backup.archives import Archives
+from provd.host_os.config_backup.daily import DailyConfigBackups
+from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.config_backup.reading import SavedFiles
+from provd.host_os.config_backup.stored_files import ConfigBackupFiles
+from provd.host_os.profile.apply import HostProfiles
+from provd.operations.parts import Engine
+from provd.proxmox.parts import ProxmoxParts
+from provd.store.parts import CoreParts
+
+
+@frozen(kw_only=True, eq=False)
+class HostOsParts:
+    system_reader: SystemReader
+    config_backups: DailyConfigBackups
+    saved_files: SavedFiles
+
+    @classmethod
+    def build(cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine) -> "HostOsParts":
+        config, profiles = core.config, HostProfiles(core.server_types)
+        files = ConfigBackupFiles(core.store, core.seal)
+        archives = Archives(config.paths.archives, core.seal, config.proxmox.archive_limit)
+        reader = SystemReader(proxmox.admin, proxmox.connection, core.store, profiles, files, archives)
+        engine.services.add(profiles, reader)
+        return cls(
+            system_reader=reader,
+            config_backups=DailyConfigBackups(
+                fleet=core.fleet, access=proxmox.access, old_system=reader, is_on=config.proxmox.snapshots
+            ),
+            saved_files=SavedFiles(files, archives),
+        )

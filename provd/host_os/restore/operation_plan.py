@@ -1,0 +1,20 @@
+"""Finds out what an operation restores on its host."""
+
+from provd.host_os.config_backup.read_node import SystemReader
+from provd.host_os.restore.plan import Plan
+from provd.operations.context import Context
+
+
+async def restore_plan(context: Context) -> Plan | None:
+    """Return what the new system gets from the configuration backup.
+
+    The result is None if no files were saved, or if the host joins no cluster, which leaves its identity
+    unverified.
+    """
+    reader, backup = context.services[SystemReader], context.snapshot
+    if backup is None or not context.services.access.joins(context.host):
+        return None
+    old = await reader.settings(context, backup)
+    if old is None:
+        return None
+    return reader.plan(context.host, old, backup.facts.restore, context.safeguards.archive_room)

@@ -1,0 +1,42 @@
+"""Builds the parts that watch the cluster and alert the owner."""
+
+from collections.abc import Awaitable, Callable
+
+from attrs import frozen
+
+from provd.cluster.monitor import ClusterMonitor
+from provd.domain.cluster.cluster import Cluster
+from provd.monitoring.health.alerting import Alerting
+from provd.monitoring.health.watch import NodeWatch
+from provd.monitoring.notifications.notifier import Notifier
+from provd.proxmox.parts import ProxmoxParts
+from provd.store.parts import CoreParts
+
+
+@frozen(kw_only=True, eq=False)
+class MonitoringParts:
+    notifier: Notifier
+    cluster_monitor: ClusterMonitor
+    node_watch: NodeWatch
+    alerting: Alerting
+
+    @classmethod
+    def build(
+        cls,
+        core: CoreParts,
+        proxmox: ProxmoxParts,
+        notifier: Notifier,
+        follow: Callable[[Cluster], Awaitable[object]],
+    ) -> "MonitoringParts":
+        """Build them. `follow` gets the cluster after each check of it."""
+        fleet, connection = core.fleet, proxmox.connection
+        monitor = ClusterMonitor(
+            proxmox.access, core.config.ssh, connection, proxmox.node_keys, fleet, follow
+        )
+        watch = NodeWatch(fleet=fleet, connection=connection, admin=proxmox.admin, monitor=monitor)
+        return cls(
+            notifier=notifier,
+            cluster_monitor=monitor,
+            node_watch=watch,
+            alerting=Alerting(fleet, watch.reports),
+        )

@@ -1,0 +1,144 @@
+"""Builds the parts that register, install, rebuild and remove hosts."""
+
+from attrs import frozen
+
+from provd.admin.settings.settings import Settings
+from provd.baremetal.parts import BaremetalParts
+from provd.cluster.parts import ClusterParts
+from provd.host_os.parts import HostOsParts
+from provd.operations.parts import Engine
+from provd.provisioning.add.create_cluster import ClusterCreator
+from provd.provisioning.add.start import MachineAdder
+from provd.provisioning.callbacks.parts import Callbacks
+from provd.provisioning.hosts.import_nodes import NodeImporter
+from provd.provisioning.hosts.inventory import InventoryRemoval
+from provd.provisioning.hosts.register import HostRegistry
+from provd.provisioning.manual_install.start import SystemAdder
+from provd.provisioning.manual_install.target import ManualInstallReader
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.last_check import LastCheck
+from provd.provisioning.preflight.parts import build_preflight
+from provd.provisioning.progress.usual_times import UsualTimes
+from provd.provisioning.rebuild.start import RebuildStarter
+from provd.provisioning.remove.start import DecommissionStarter
+from provd.provisioning.selftest.checks import SelftestChecks
+from provd.provisioning.selftest.machines import SelftestMachines
+from provd.provisioning.selftest.start import SelftestStarter
+from provd.provisioning.wipe.disks import DiskWipe
+from provd.provisioning.wipe.start import WipeStarter
+from provd.proxmox.parts import ProxmoxParts
+from provd.store.parts import CoreParts
+
+
+@frozen(kw_only=True, eq=False)
+class ProvisioningParts:
+    registry: HostRegistry
+    node_importer: NodeImporter
+    preflight: Preflight
+    callbacks: Callbacks
+    manual_install_reader: ManualInstallReader
+    rebuild_starter: RebuildStarter
+    cluster_creator: ClusterCreator
+    machine_adder: MachineAdder
+    system_adder: SystemAdder
+    decommission_starter: DecommissionStarter
+    wipe_starter: WipeStarter
+    selftest_starter: SelftestStarter
+    selftest_machines: SelftestMachines
+    usual_times: UsualTimes
+
+    @classmethod
+    def build(
+        cls,
+        core: CoreParts,
+        proxmox: ProxmoxParts,
+        engine: Engine,
+        baremetal: BaremetalParts,
+        host_os: HostOsParts,
+        cluster: ClusterParts,
+        settings: Settings,
+    ) -> "ProvisioningParts":
+        config, server_types, fleet, operations = (
+            core.config,
+            core.server_types,
+            core.fleet,
+            engine.operations,
+        )
+        access, passwords, installer_access = proxmox.access, proxmox.passwords, baremetal.installer_access
+        preflight = build_preflight(core, proxmox, baremetal, host_os, cluster)
+        registry = HostRegistry(config, server_types, fleet, baremetal.power_passwords)
+        manual_install_reader = ManualInstallReader(config, server_types, core.store)
+        selftest_machines = SelftestMachines(fleet, proxmox.admin, proxmox.connection)
+        disk_wipe = DiskWipe(
+            fleet=fleet,
+            network_start=baremetal.network_start,
+            deadlines=baremetal.deadlines,
+            installer_access=installer_access,
+        )
+        engine.services.add(
+            LastCheck(preflight), disk_wipe, selftest_machines, InventoryRemoval(config, core.environ)
+        )
+        rebuilds = RebuildStarter(
+            access=access,
+            admin=proxmox.admin,
+            fleet=fleet,
+            preflight=preflight,
+            passwords=passwords,
+            operations=operations,
+            installer_access=installer_access,
+        )
+        creator = ClusterCreator(access=access, server_types=server_types, fleet=fleet, rebuilds=rebuilds)
+        return cls(
+            registry=registry,
+            node_importer=NodeImporter(
+                access=access,
+                connection=proxmox.connection,
+                admin=proxmox.admin,
+                machines=proxmox.node_machines,
+                server_types=server_types,
+                registry=registry,
+                fleet=fleet,
+                settings=settings,
+            ),
+            preflight=preflight,
+            callbacks=Callbacks.build(core, proxmox, operations, baremetal),
+            manual_install_reader=manual_install_reader,
+            rebuild_starter=rebuilds,
+            cluster_creator=creator,
+            machine_adder=MachineAdder(
+                config=config,
+                server_types=server_types,
+                access=access,
+                fleet=fleet,
+                registry=registry,
+                operations=operations,
+                installer_access=installer_access,
+                rebuilds=rebuilds,
+                creator=creator,
+            ),
+            system_adder=SystemAdder(
+                store=core.store,
+                server_types=server_types,
+                access=access,
+                reader=manual_install_reader,
+                preflight=preflight,
+                registry=registry,
+                passwords=passwords,
+                operations=operations,
+            ),
+            decommission_starter=DecommissionStarter(
+                fleet, proxmox.connection, passwords, operations, preflight, drain=config.proxmox.drain
+            ),
+            wipe_starter=WipeStarter(
+                fleet=fleet,
+                protection=baremetal.protection,
+                preflight=preflight,
+                operations=operations,
+                installer_access=installer_access,
+            ),
+            selftest_starter=SelftestStarter(
+                SelftestChecks(config, server_types, selftest_machines, installer_access), operations
+            ),
+            selftest_machines=selftest_machines,
+            usual_times=UsualTimes(core.store),
+        )

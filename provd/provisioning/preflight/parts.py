@@ -1,0 +1,45 @@
+"""Builds the reader of all facts that a preflight needs."""
+
+from provd.baremetal.parts import BaremetalParts
+from provd.cluster.parts import ClusterParts
+from provd.host_os.parts import HostOsParts
+from provd.provisioning.preflight.address_conflicts import AddressConflicts
+from provd.provisioning.preflight.collect import Preflight
+from provd.provisioning.preflight.install_facts import InstallFactsReader
+from provd.provisioning.preflight.node_reader import NodeReader
+from provd.provisioning.preflight.restore_facts import RestorationReader
+from provd.provisioning.preflight.unknown_systems import UnknownSystems
+from provd.proxmox.parts import ProxmoxParts
+from provd.store.parts import CoreParts
+
+
+def build_preflight(
+    core: CoreParts,
+    proxmox: ProxmoxParts,
+    baremetal: BaremetalParts,
+    host_os: HostOsParts,
+    cluster: ClusterParts,
+) -> Preflight:
+    config, admin, connection = core.config, proxmox.admin, proxmox.connection
+    neighbours = baremetal.boot.neighbours
+    return Preflight(
+        config=config,
+        store=core.store,
+        server_types=core.server_types,
+        survey=connection.survey,
+        refusal=lambda: core.fleet.authority.refusal,
+        machine_of=admin.machine_of,
+        last_guests=connection.last_guests,
+        stop_facts_reader=cluster.gate.reader,
+        boot_mode=baremetal.installer_access.boot_mode,
+        image_processor=baremetal.installer_access.processor,
+        access=proxmox.access,
+        protection=baremetal.protection,
+        power=baremetal.power,
+        install_facts=InstallFactsReader(config, admin, baremetal.image_samples),
+        restoration=RestorationReader(config, host_os.system_reader),
+        members=proxmox.node_machines,
+        reader=NodeReader(admin, connection),
+        address_conflicts=AddressConflicts(config, admin, neighbours.by_arp),
+        strangers=UnknownSystems(config, neighbours.addresses_of),
+    )

@@ -1,0 +1,51 @@
+"""The options of the operations that give a host a new system."""
+
+from attrs import field, frozen
+
+from provd.domain.baremetal.identity import Identity
+from provd.domain.checks import Check
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.hosts import StaticAddress
+from provd.domain.operations import OperationOptions
+from provd.domain.provisioning.first_network import FirstNetwork
+from provd.domain.provisioning.layout import Layout
+from provd.domain.provisioning.manual_install import ManualInstall
+from provd.operations.step import Situation
+
+
+@frozen(kw_only=True)
+class RebuildOptions(OperationOptions):
+    is_only_node: bool = False
+    machine: Identity | None = None
+    """The machine of the node, if it has the MAC address of the host."""
+    manual_install: ManualInstall | None = None
+    """The system that the owner has installed. The operation takes it, and offers no installer."""
+    temporary_key: bytes = field(default=b"", repr=False)
+    """The seed of the SSH key that the manual installation accepts already."""
+    kept_address: StaticAddress | None = None
+    """The address of the node, which becomes an option of the host."""
+    first_network: FirstNetwork | None = None
+    accepted_boot_doubts: frozenset[str] = frozenset()
+    overridden: tuple[Check, ...] = ()
+    """The blocking checks that the operator overrode."""
+    layout: Layout | None = None
+    """How the host was installed."""
+    system_disks: DiskSelection | None = None
+    """The disks that the checks have shown."""
+    trust_first_machine: bool = False
+    """Whether the machine that gets the answer file joins without a confirmation."""
+
+    @property
+    def starts_servers(self) -> bool | None:
+        """Whether the plan starts infrastructure guests of the host. None if it does not say."""
+        return None
+
+
+def is_only_node(situation: Situation) -> bool:
+    """Whether the operation rebuilds the only node of its cluster."""
+    return isinstance(situation.options, RebuildOptions) and situation.options.is_only_node
+
+
+def is_manual_install(situation: Situation) -> bool:
+    """Whether the operation takes a system that the owner has installed."""
+    return isinstance(situation.options, RebuildOptions) and situation.options.manual_install is not None

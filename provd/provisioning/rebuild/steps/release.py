@@ -1,0 +1,26 @@
+"""Waits until the cluster can do without a node, and then offers the installer to its machine."""
+
+from attrs import evolve
+
+from provd.baremetal.boot_steps import offer_installer
+from provd.cluster.final_backup.back_up import look_again
+from provd.cluster.leave.steps import RELEASE, release
+from provd.operations.context import Context
+from provd.provisioning.preflight.last_check import LastCheck
+
+
+async def _release_for_rebuild(context: Context) -> None:
+    services, host = context.services, context.host
+
+    async def also(context: Context) -> None:
+        await services[LastCheck].run(context)
+        await look_again(context)
+
+    await release(
+        context,
+        lambda change: offer_installer(services, change, host, context.operation),
+        also,
+    )
+
+
+RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)

@@ -1,0 +1,74 @@
+"""Adds to the record of a paused operation what it has done after that record was copied."""
+
+from contextlib import suppress
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.ceph.steps import START_CEPH
+from provd.cluster.drain.steps import MOVE_GUESTS
+from provd.domain.errors import ClusterFailed
+from provd.domain.operations import Guests, Kind, Stage
+from provd.domain.provisioning.restore import Restore
+from provd.operations.context import Context
+from provd.provisioning.rebuild.steps import restore
+from provd.provisioning.resume.comparison import SECONDS, read_cluster
+from provd.store import unfinished_steps
+from provd.store.cluster import baselines, departures
+from provd.store.host_changes import Change
+from provd.store.host_os import config_backup
+
+
+async def note_moved_guests(context: Context) -> None:
+    """Then they return, or the host names them. HA returns its own services."""
+    departure, admin = context.departure, context.services.admin
+    had = context.store.read(lambda db: baselines.of(db, context.operation.id)).guests
+    if not had or departure is None or departure.guests is Guests.STAY or context.has_done(MOVE_GUESTS.name):
+        return
+    # Without an answer, each of them may have moved.
+    places: dict[int, str] = dict.fromkeys(had, "") if context.plans(MOVE_GUESTS.name) else {}
+    with trio.move_on_after(SECONDS), suppress(ClusterFailed):
+        by_ha = {one.vmid for one in await admin.services(context.password) if not one.stays}
+        places = {
+            one.vmid: one.node
+            for one in await admin.guests(context.password, avoid=context.avoided_node)
+            if one.vmid in had and one.vmid not in by_ha and one.node.lower() != context.node.lower()
+        }
+    may_restart = departure.guests is Guests.RESTART
+
+    def write(change: Change) -> None:
+        for vmid, node in places.items():
+            if unfinished_steps.home_of(change.db, vmid) is None:
+                unfinished_steps.put_guest(change.db, context.host_id, vmid, node, may_restart=may_restart)
+
+    if places:
+        await context.fleet.change(write)
+
+
+async def note_departure(context: Context) -> None:
+    """Before a rebuild is cancelled: if its node has left after all, the next one restores its settings."""
+    departure = context.departure
+    if context.operation.kind is Kind.REBUILD and departure is not None and departure.stage is Stage.ASKED:
+        with suppress(ClusterFailed):
+            if (await read_cluster(context)).node(context.node) is None:
+                await context.fleet.change(
+                    partial(_mark_restore_unfinished, context, context.safeguards.ceph)
+                )
+
+
+def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) -> None:
+    db, host_id = change.db, context.host_id
+    departures.set_stage(db, context.operation.id, Stage.LEFT)
+    pinned, latest = config_backup.pinned(db, host_id), config_backup.latest(db, host_id)
+    if pinned is None or latest is None:
+        return
+    if not pinned.has_archive:
+        copy = config_backup.copy(db, latest.id, context.operation.id)
+        config_backup.set_facts(db, copy, evolve(pinned.facts, ceph=latest.facts.ceph))
+        config_backup.pin(db, host_id, copy)
+    if pinned.facts.restore is not Restore.CLEAN:
+        message = "It has left the cluster. Rebuild it, and it gets its saved settings back."
+        unfinished_steps.put(db, host_id, restore.FILES.name, message)
+    if runs_ceph:
+        unfinished_steps.put(db, host_id, START_CEPH.name, "Its Ceph services are not running.")

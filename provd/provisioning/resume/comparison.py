@@ -1,0 +1,137 @@
+"""Compares an operation with the cluster before it goes on: another provd may have continued it."""
+
+from contextlib import suppress
+from datetime import timedelta
+
+import trio
+
+from provd.baremetal.boot_steps import manual_install_of
+from provd.cluster.dead_node.power_check import OldMachines
+from provd.cluster.ok_to_stop.late_guests import require_no_arrivals
+from provd.domain.cluster.baseline import Drift, drift
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, DeadlinePassed, SshFailed
+from provd.domain.lifecycle import ANSWERED
+from provd.domain.operations import BUILDS, Kind
+from provd.operations.context import Context
+from provd.provisioning.rebuild.steps.join import HOST_SECONDS, JOIN
+from provd.provisioning.rebuild.steps.temporary_key import REMOVE_KEY
+from provd.store import steps
+from provd.store.baremetal import wipes
+from provd.store.cluster import baselines, node_machines
+from provd.store.database import now
+from provd.store.host_os import config_backup
+from provd.system.ssh import AuthRefused
+
+SECONDS = 40.0
+"""Enough to give up one member that hangs, and to ask the next."""
+SAVED_FOR = timedelta(days=1)
+"""How long the files that a rebuild has saved stand for a system that still runs."""
+
+_TAKE_THE_MACHINE = BUILDS | {Kind.DECOMMISSION, Kind.WIPE, Kind.INSPECTION, Kind.MOVE}
+"""The other kinds work through the cluster, and each of their steps looks at it first."""
+
+
+async def read_cluster(context: Context) -> Cluster:
+    """Raises `ClusterFailed`, also if the member that answers can have missed a change."""
+    with trio.move_on_after(SECONDS):
+        cluster = await context.services.admin.cluster(
+            context.password, avoid=context.avoided_node, certificates=True
+        )
+        if not cluster.quorate and (cluster.is_frozen or cluster.without_node(context.node).offline):
+            raise ClusterFailed("no node with quorum responds")
+        return cluster
+    raise ClusterFailed(f"no response within {SECONDS:.0f} s")
+
+
+async def require_current(context: Context) -> None:
+    """Raises `Conflict` if the operation would harm what its host is today, or if that is unknown."""
+    operation, read = context.operation, context.store.read
+    if operation.kind not in _TAKE_THE_MACHINE or not context.services.access.exists:
+        return
+    if context.host.state in ANSWERED and not (manual_install_of(context) is not None and context.must_leave):
+        await _require_not_joined(context)
+        return
+    if (wipe := read(lambda db: wipes.find(db, operation.id))) is not None and wipe.ordered_at is not None:
+        return
+    try:
+        await _compare(context, await read_cluster(context))
+    except ClusterFailed as exc:
+        remedy = "Resume it when `provd cluster check` succeeds."
+        if context.password is None and context.services.passwords.is_asked_for:
+            remedy = f"Enter the root password with `provd operation password {operation.id}`, and resume it."
+        raise Conflict(
+            f"provd cannot check whether {context.node} has joined the cluster since: {exc}.",
+            advice=[remedy, f"Or run {_cancel(context)}, and start it again with new checks."],
+        ) from exc
+
+
+async def _compare(context: Context, cluster: Cluster) -> None:
+    operation, node, read = context.operation, context.node, context.store.read
+    admin, entry = context.services.admin, cluster.node(node)
+    baseline = read(lambda db: baselines.of(db, operation.id))
+    is_reinstalled = entry is not None and await admin.is_reinstalled(entry, baseline)
+    found = drift(baseline, context.departure, entry, is_reinstalled=is_reinstalled)
+    if found is Drift.JOINED:
+        raise _has_joined(context)
+    if found is Drift.LEFT and operation.kind is not Kind.REPLACE:  # That also replaces a removed node.
+        raise _start_again(context, f"{node} has left the cluster, which this {operation.noun} does not know")
+    if entry is not None and entry.online:
+        if operation.kind is Kind.REPLACE or context.departure is None:
+            raise Conflict(f"{node} is online in the cluster.", advice=[f"Run {_cancel(context)}."])
+        saved = read(lambda db: config_backup.taken_by(db, operation.id))
+        if saved is not None and saved.has_archive and abs(now() - saved.taken_at) > SAVED_FOR:
+            raise _start_again(
+                context, f"{node} has run on since {saved.taken_at:%Y-%m-%d}, when it was saved"
+            )
+    await context.services[OldMachines].members.learn(cluster, context.password, quickly=True)
+    host = context.host
+    other = read(lambda db: node_machines.of_host(db, host))
+    if other is not None and other.certain and not other.member.former and not other.member.is_called(node):
+        raise Conflict(f"The machine of {node} is now {other.member}.", advice=[f"Run {_cancel(context)}."])
+    try:
+        await require_no_arrivals(admin, context)
+    except CannotInstall as exc:
+        raise _start_again(context, exc.reason.cause.rstrip(".")) from exc
+
+
+async def _require_not_joined(context: Context) -> None:
+    """The steps before the join overwrite files and restart. They erase nothing, so doubt stops none."""
+    rows = context.store.read(lambda db: steps.of(db, context.operation.id))
+    ahead = {row.name for row in rows if not row.started}
+    needs_key = REMOVE_KEY.name in ahead and context.snapshot is not None
+    if JOIN.name in ahead or (needs_key and await _refuses_temporary_key(context)):
+        with suppress(ClusterFailed):
+            if (entry := (await read_cluster(context)).node(context.node)) is not None and entry.online:
+                raise _has_joined(context)
+
+
+async def _refuses_temporary_key(context: Context) -> bool:
+    """Then the steps that restore its settings have run since, or can no longer run."""
+    with trio.move_on_after(HOST_SECONDS), suppress(SshFailed):
+        try:
+            async with context.ssh.open():
+                return False
+        except (AuthRefused, DeadlinePassed):
+            return True
+    return False
+
+
+def _has_joined(context: Context) -> Conflict:
+    return Conflict(
+        f"{context.node} has joined the cluster since this {context.operation.noun} began. "
+        "provd leaves it alone.",
+        advice=[
+            f"Run {_cancel(context)}.",
+            "If the host is failed then, press “Mark as ready” on its page.",
+            f"To accept its new SSH host key, run `provd cluster forget {context.node}`.",
+        ],
+    )
+
+
+def _start_again(context: Context, why: str) -> Conflict:
+    return Conflict(f"{why}.", advice=[f"Run {_cancel(context)}, and start it again."])
+
+
+def _cancel(context: Context) -> str:
+    return f"`provd operation cancel {context.operation.id}`"

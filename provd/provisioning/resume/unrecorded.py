@@ -1,0 +1,120 @@
+"""Derives the steps of operations from provd 0.4 and earlier, which recorded none."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from attrs import evolve
+
+from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Node
+from provd.domain.lifecycle import SETTLED, State
+from provd.domain.operations import Kind, Operation, OperationOptions, Outcome, Safeguards, Stage
+from provd.domain.steps import StepRow
+from provd.operations.definition import Definition
+from provd.operations.step import Situation, SituationOf
+from provd.provisioning.wipe.options import WipeOptions
+from provd.store import activity, hosts
+from provd.store.baremetal import wipes
+from provd.store.cluster import departures
+from provd.store.database import Db
+from provd.store.host_os import profile_steps
+
+PHASES: Mapping[str, str] = {Event.CLUSTER_RELEASED: "leaving", Event.CLUSTER_LEFT: "inventory"}
+"""The phases of a removal, by the event that starts them. Those of a rebuild are states of the host."""
+STAGES = {Stage.ASKED: "turn", Stage.RELEASED: "leaving", Stage.LEFT: "inventory"}
+
+Starts = dict[str, tuple[datetime, int | None]]
+
+
+def derive_rows(
+    kinds: Mapping[Kind, Definition], db: Db, operation: Operation, situation_of: SituationOf
+) -> list[StepRow]:
+    """A running operation repeats its current phase. One that has ended gets a row for each phase."""
+    kind, options, starts = kinds[operation.kind], _options(db, operation), _starts(db, operation)
+    if operation.active and operation.host_id is not None:
+        host = hosts.get(db, operation.host_id)
+        rows = kind.plan(situation_of(host, options))
+        if host.state not in SETTLED:
+            starts.setdefault(host.state, (host.state_since, None))
+    else:
+        titles = {phase.key: phase.title for phase in kind.phases}
+        planned = [row for row in kind.plan(Situation(options=options, joins=True)) if row.planned]
+        rows = list({row.phase: evolve(row, title=titles[row.phase]) for row in planned}.values())
+    firsts = {row.phase: number for number, row in reversed(list(enumerate(rows))) if row.planned}
+    starts.setdefault(rows[min(firsts.values())].phase, (operation.started_at, None))
+    current = max(number for phase, number in firsts.items() if phase in starts)
+    done = _last_done(kinds[Kind.REBUILD], db, operation)
+    current = max([current, *(number + 1 for number, row in enumerate(rows) if row.name == done)])
+    if operation.outcome is Outcome.DONE:
+        current = len(rows)
+    for number, row in enumerate(rows):
+        if not row.planned:
+            continue
+        since, line = starts.get(row.phase, (None, None))
+        if number >= current:
+            outcome = operation.outcome or operation.cleaning_up
+            rows[number] = evolve(row, started_at=since or operation.started_at, line=line, outcome=outcome)
+            break
+        rows[number] = evolve(row, started_at=since, line=line, outcome=Outcome.DONE)
+    if operation.active:
+        return rows
+    profile = [
+        StepRow(name=one.title, title=one.title, phase=one.state, outcome=one.outcome, detail=one.detail)
+        for one in profile_steps.of(db, operation.id)
+    ]
+    return [
+        one
+        for row in rows
+        for one in (row, *profile)
+        if one.phase == row.phase and (one is row or row.started)
+    ]
+
+
+def _options(db: Db, operation: Operation) -> OperationOptions:
+    wipe, departure = wipes.find(db, operation.id), departures.of(db, operation.id)
+    options = WipeOptions(disks=wipe.disks) if wipe is not None else OperationOptions()
+    if departure is None:
+        return options
+    return evolve(
+        options,
+        member=Node(name=departure.node, nodeid=departure.nodeid, online=True),
+        drain=departure.drain,
+        guests=departure.guests,
+        safeguards=Safeguards(
+            ceph=any(one.title == "stop Ceph" for one in profile_steps.of(db, operation.id))
+        ),
+    )
+
+
+def _starts(db: Db, operation: Operation) -> Starts:
+    """When each phase started, and the line of the log that says so."""
+    found: Starts = {}
+    if (departure := departures.of(db, operation.id)) is not None:
+        found[STAGES[departure.stage]] = (operation.started_at, None)
+    for line in activity.turning_points(db, operation.id):
+        if line.event in PHASES:
+            found[PHASES[line.event]] = (line.at, line.id)
+        elif line.after is not None and line.after not in (line.before, State.READY):
+            found[line.after] = (line.at, line.id)
+    if (wipe := wipes.find(db, operation.id)) is not None:
+        times = {"live": wipe.offered_at, "erase": wipe.ordered_at}
+        found |= {phase: (at, None) for phase, at in times.items() if at is not None}
+    return found
+
+
+def _last_done(rebuild: Definition, db: Db, operation: Operation) -> str:
+    """A step within the current phase up to which nothing may run again, or everything must be undone."""
+    if not operation.active:
+        return ""
+    if operation.ending is Outcome.DONE:
+        return "remove_key"
+    if not operation.cleaning_up and activity.has_in(db, operation.id, [Event.KEY_REMOVED]):
+        names = list(rebuild.steps)
+        return names[names.index("remove_key") - 1]
+    if operation.cleaning_up and activity.has_in(
+        db, operation.id, [Event.JOIN_VERIFIED, Event.CLUSTER_CREATED]
+    ):
+        return "join"
+    if operation.cleaning_up:
+        return "stop_ceph" if operation.kind is Kind.REBUILD else "move_guests"
+    return ""

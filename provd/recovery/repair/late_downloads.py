@@ -1,0 +1,76 @@
+"""Installs the packages that a node has missed without the internet, as soon as a repository answers."""
+
+from datetime import timedelta
+from functools import partial
+
+from attrs import frozen
+
+from provd.cluster.infrastructure_guests import uplink
+from provd.domain.background_jobs import BackgroundJob
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind
+from provd.operations.runner import Operations
+from provd.provisioning.rebuild.steps import offline_install
+from provd.proxmox.admin import ClusterAdmin
+from provd.recovery.repair.options import RepairOptions
+from provd.store import hosts, unfinished_steps
+from provd.store.background_jobs.deferrals import host_deferral
+from provd.store.background_jobs.registry import ScheduledJob
+from provd.store.cluster import maintenance, nodes
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+
+DOWNLOADS = BackgroundJob(
+    name="downloads",
+    done="checked whether {subject} reaches a package repository again",
+    every=timedelta(minutes=1),
+    overdue_after=timedelta(days=1),
+    of_nodes=True,
+    advice="Make sure that provd can log in there.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+
+
+@frozen(eq=False)
+class LateDownloads:
+    fleet: Fleet
+    admin: ClusterAdmin
+    operations: Operations
+
+    @property
+    def scheduled_job(self) -> ScheduledJob:
+        store = self.fleet.store
+        subjects = partial(store.read_cached, _waiting)
+        return ScheduledJob(
+            DOWNLOADS, self._look, subjects, partial(host_deferral, store), pause=5, at_start=True
+        )
+
+    async def _look(self, name: str) -> None:
+        spelled = {one.name.lower(): one.name for one in self.fleet.store.read(nodes.everyone)}
+        ask = partial(self.admin.ask, spelled.get(name, name), seconds=uplink.REPOSITORY_SECONDS)
+        if await uplink.reaches_repository(ask):
+            options = RepairOptions(only=offline_install.NEED_PACKAGES)
+            await self.operations.start_on(partial(_end_wait, name), Kind.REPAIR, "provd", options)
+
+
+def _waiting(db: Db) -> list[str]:
+    """Not after a cancellation, and not while the owner may switch the node off."""
+    found = hosts.some(db, unfinished_steps.hosts_failed_at(db, offline_install.AWAIT.name))
+    return [
+        one.hostname
+        for one in found
+        if unfinished_steps.steps(db, one.id) & offline_install.DOWNLOADS
+        and not maintenance.is_on(db, one.id)
+    ]
+
+
+def _end_wait(name: str, change: Change) -> Host:
+    """A repair that fails for another reason must not start again and again."""
+    if name not in _waiting(change.db):
+        raise Conflict(f"{name} no longer waits for the internet")
+    host = hosts.named(change.db, name)
+    unfinished_steps.resolve(change.db, host.id, offline_install.AWAIT.name)
+    return host

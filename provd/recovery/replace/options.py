@@ -1,0 +1,15 @@
+"""The options of a replacement."""
+
+from attrs import frozen
+
+from provd.domain.recovery.replace import Replacement
+from provd.provisioning.rebuild.options import RebuildOptions
+
+
+@frozen(kw_only=True)
+class ReplaceOptions(RebuildOptions):
+    replacement: Replacement
+
+    @property
+    def starts_servers(self) -> bool:
+        return bool(self.replacement.servers)

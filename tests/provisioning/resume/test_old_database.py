@@ -1,0 +1,246 @@
+"""An old copy of the database never offers the installer to a machine that has moved on."""
+
+import json
+from datetime import timedelta
+from pathlib import Path
+from shutil import copyfile, rmtree
+from unittest.mock import AsyncMock
+
+import pytest
+import trio
+
+from example_config import example_config
+from provd.daemon import resume_operations
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.errors import Conflict, MachineRefused
+from provd.domain.hosts import Mac
+from provd.domain.lifecycle import BOOTS, REBUILD_STATES, Boots, Fact, State
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.operations.sequence import Sequencer
+from provd.provisioning.hosts.register import HostDefinition
+from provd.proxmox.admin import ClusterAdmin
+from provd.proxmox.connection import ClusterConnection
+from provd.store import hosts, operations, run_marker
+from provd.store.host_changes import Change
+from provd.store.run_marker import RunMarker
+from provd.web.daemon_parts import Parts
+from provd.wiring import open_parts
+from timeouts import TIMEOUT
+
+MAC = Mac("02:00:00:00:00:01")
+SERVER_TYPES = "server_types: {nuc: {display_name: NUC, boot_disk: /dev/sda, hostname_prefix: nuc}}"
+REQUEST = json.dumps(
+    {
+        "product": {"fullname": "Proxmox VE", "product": "pve", "enable_btrfs": True},
+        "iso": {"release": "9.2", "isorelease": "1"},
+        "dmi": {"system": {"serial": "G6"}, "baseboard": {}, "chassis": {}},
+        "network_interfaces": [{"link": "enp2s0", "mac": str(MAC)}],
+    }
+).encode()
+
+FACTS = {
+    State.PXE_BOOTED: Fact.SCRIPT_FETCHED,
+    State.INSTALLING: Fact.ANSWER_SENT,
+    State.INSTALLED: Fact.INSTALL_REPORTED,
+    State.FIRST_BOOT: Fact.PHONED_HOME,
+    State.JOINING: Fact.JOIN_STARTED,
+    State.READY: Fact.COMPLETED,
+}
+"""What leads a host to each state."""
+
+
+@pytest.fixture(autouse=True)
+def cluster_without_the_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(name="lab", version=1, quorate=True, nodes=())
+    monkeypatch.setattr(ClusterAdmin, "cluster", AsyncMock(return_value=cluster))
+
+
+async def start_rebuild(parts: Parts) -> Operation:
+    host = await parts.provisioning.registry.register(
+        HostDefinition(mac=MAC, server_type="nuc", hostname="nuc1"), "a test"
+    )
+    return await parts.operations.start(host.id, Kind.REBUILD, "a test")
+
+
+async def record_rebuild(parts: Parts) -> None:
+    """As the database knows a rebuild. No workflow runs."""
+    host = await parts.provisioning.registry.register(
+        HostDefinition(mac=MAC, server_type="nuc", hostname="nuc1"), "a test"
+    )
+
+    def write(change: Change) -> None:
+        operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
+        change.offer_installer(host.id, change.at + timedelta(hours=1), "a test")
+
+    await parts.fleet.change(write)
+
+
+async def lead_to(parts: Parts, goal: State) -> None:
+    """The machine's reports and the operation's steps, as far as the database sees them."""
+    [host] = parts.store.read(hosts.everyone)
+
+    def write(change: Change) -> None:
+        for state in REBUILD_STATES[REBUILD_STATES.index(host.state) + 1 : REBUILD_STATES.index(goal) + 1]:
+            change.fact(host.id, FACTS[state], "a test")
+        if goal is State.READY:
+            [operation] = operations.active(change.db)
+            operations.close(change.db, operation.id, Outcome.DONE, operation.reason, change.at)
+
+    await parts.fleet.change(write)
+
+
+async def until_paused(parts: Parts) -> Operation:
+    with trio.fail_after(TIMEOUT):
+        while True:
+            changed = parts.fleet.change_signal.next()
+            [operation] = parts.store.read(operations.active)
+            if operation.paused:
+                return operation
+            await changed.wait()
+
+
+async def is_offered_the_installer(parts: Parts) -> bool:
+    """By DHCP, by the boot script, or by an answer file."""
+    offered = parts.baremetal.boot_policy.policy(MAC).boots is Boots.INSTALLER
+    offered |= "auto-installer" in await parts.provisioning.callbacks.boot_scripts.script(
+        str(MAC), "192.0.2.9", None
+    )
+    try:
+        await parts.provisioning.callbacks.installer_requests.answer(REQUEST, "192.0.2.9")
+    except MachineRefused:
+        return offered
+    return True
+
+
+@pytest.mark.parametrize("state", REBUILD_STATES[:-1])
+@pytest.mark.parametrize("trouble", ["copy", "snapshot"])
+async def test_an_old_copy_installs_nothing(tmp_path: Path, state: State, trouble: str) -> None:
+    """`copy`: only the database is old. `snapshot`: the whole machine is, and it was started again."""
+    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
+    database, copy = config.paths.database, tmp_path / "copy"
+    async with open_parts(config, {}) as parts:
+        await record_rebuild(parts)
+        await lead_to(parts, state)
+        parts.store.read(lambda db: db.execute("VACUUM INTO ?", (str(copy),)))
+        await lead_to(parts, State.READY)
+        RunMarker(run, parts.store).save()
+    copyfile(copy, database)
+    if trouble == "snapshot":
+        rmtree(run)
+    for _ in range(2):  # the second start finds a marker that fits the old copy
+        async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
+            await nursery.start(resume_operations, parts, RunMarker(run, parts.store))
+            assert not await is_offered_the_installer(parts)
+            await until_paused(parts)
+            assert not await is_offered_the_installer(parts)
+            RunMarker(run, parts.store).save()
+            nursery.cancel_scope.cancel()
+
+
+@pytest.mark.parametrize(
+    ("state", "stopped", "minutes", "continues"),
+    [
+        (State.PXE_READY, True, 2, True),
+        (State.PXE_READY, False, 2, False),
+        (State.INSTALLING, False, 2, True),
+        (State.INSTALLING, False, 10, False),
+        (State.INSTALLING, True, 10, False),
+    ],
+    ids=["migrated", "failed over", "failed over, installing", "old replica", "long off"],
+)
+async def test_a_container_on_another_node(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    state: State,
+    stopped: bool,
+    minutes: float,
+    continues: bool,
+) -> None:
+    """It continues if its data is current. After a failure, it may be a replica, so nothing is erased."""
+    monkeypatch.setattr(run_marker, "CONTAINER", tmp_path)
+    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
+    note = config.paths.database.with_name("last-run.json")
+    async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
+        await start_rebuild(parts)
+        await lead_to(parts, state)
+        nursery.start_soon(
+            RunMarker(run, parts.store).serve, parts.fleet.change_signal, parts.operations.pause
+        )
+        await until_written(note)
+        nursery.cancel_scope.cancel()
+    last = json.loads(note.read_text())
+    assert last["stopped"]
+    note.write_text(json.dumps(last | {"stopped": stopped, "time": last["time"] - minutes * 60}))
+    rmtree(run)
+    async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
+        await nursery.start(resume_operations, parts, RunMarker(run, parts.store))
+        await until_written(note)  # operations were paused before, if necessary
+        [operation] = parts.store.read(operations.active)
+        assert (not operation.paused) == continues
+        assert await is_offered_the_installer(parts) == (continues and state is State.PXE_READY)
+        nursery.cancel_scope.cancel()
+
+
+async def until_written(file: Path) -> None:
+    with trio.fail_after(TIMEOUT):
+        while not file.exists():
+            await trio.sleep(0.01)
+
+
+async def test_the_installer_is_offered_again_after_resume(tmp_path: Path) -> None:
+    """For as long as at the start of a rebuild. A second resume is refused."""
+    config, run = example_config(tmp_path, server_types=SERVER_TYPES), tmp_path / "run"
+    async with open_parts(config, {}) as parts:
+        await start_rebuild(parts)
+    async with open_parts(config, {}) as parts, trio.open_nursery() as nursery:
+        await nursery.start(resume_operations, parts, RunMarker(run, parts.store))
+        operation = await until_paused(parts)
+        await parts.operations.resume_paused(operation.id, "a test")
+        assert await is_offered_the_installer(parts)
+        with pytest.raises(Conflict, match="is not paused"):
+            await parts.operations.resume_paused(operation.id, "a test")
+        nursery.cancel_scope.cancel()
+
+
+@pytest.mark.parametrize("state", REBUILD_STATES[:-1])
+async def test_a_clock_jump_pauses_a_running_rebuild(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, state: State
+) -> None:
+    """After its resume, the installer is offered only to a machine that was not installed before."""
+
+    async def run(*_: object) -> None:
+        await trio.sleep_forever()
+
+    monkeypatch.setattr(Sequencer, "run", run)  # there is no machine
+    config = example_config(tmp_path, server_types=SERVER_TYPES)
+    async with open_parts(config, {}) as parts:
+        operation = await start_rebuild(parts)
+        assert parts.baremetal.boot_policy.policy(MAC).boots is Boots.INSTALLER
+        await lead_to(parts, state)
+        await parts.operations.pause("the clock jumped")
+        assert not await is_offered_the_installer(parts)
+        assert (await until_paused(parts)).paused == "the clock jumped"
+        await parts.operations.resume_paused(operation.id, "a test")
+        assert await is_offered_the_installer(parts) is (BOOTS[state] is Boots.INSTALLER)
+
+
+@pytest.mark.parametrize("minutes", [-20, 20, 0.5, None])
+async def test_the_clock_is_compared_before_an_answer(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, minutes: float | None
+) -> None:
+    """A VM that was rolled back while it ran has an old clock. None: no member of a cluster responded."""
+
+    async def difference(_: ClusterConnection) -> timedelta | None:
+        await trio.lowlevel.checkpoint()
+        return timedelta(minutes=minutes) if minutes is not None else None
+
+    monkeypatch.setattr(ClusterConnection, "clock_difference", difference)
+    async with open_parts(example_config(tmp_path, server_types=SERVER_TYPES), {}) as parts:
+        await start_rebuild(parts)
+        await parts.provisioning.callbacks.boot_scripts.script(str(MAC), "192.0.2.9", None)
+        if minutes in (-20, 20):
+            with pytest.raises(MachineRefused):
+                await parts.provisioning.callbacks.installer_requests.answer(REQUEST, "192.0.2.9")
+            assert (await until_paused(parts)).paused.endswith("differs from the cluster's by 20 min")
+        else:
+            assert await parts.provisioning.callbacks.installer_requests.answer(REQUEST, "192.0.2.9")
