@@ -27,41 +27,50 @@ if TYPE_CHECKING:
 Json = dict[str, Any]
 
 STREAM_SECONDS = 30.0
-"""provd sends a heartbeat every 10 seconds."""
+"""The default read timeout of a stream. provd sends a heartbeat every 10 seconds."""
 INVALID = (400, 422)
-"""Responses to wrong arguments."""
+"""The HTTP status codes that mean wrong arguments."""
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 DEFAULT_STATE = Path("/var/lib/provd")
 
 
 def login_file() -> Path:
+    """Return the path of the file in which `provd login` saves the URL, token and certificate."""
     return Path(click.get_app_dir("provd")) / "login.json"
 
 
 class Client:
-    """Connects at the first request."""
+    """A synchronous client of provd's REST API. It finds the daemon at the first request."""
 
     def __init__(self, server: str | None = None, config: Path | None = None) -> None:
+        """Take the global options: `server` is a URL or a socket path, `config` the configuration file."""
         self._server = server
         self._config = config
 
     @classmethod
     def at(cls, url: str, token: str, certificate: str) -> "Client":
-        """For a provd on another machine. `certificate`: PEM, or empty if the system trusts the server's."""
+        """Return a client for the provd on another machine, without reading the saved login.
+
+        `certificate` is in PEM, or empty if the system trusts the server's certificate.
+        """
         client = cls()
         client.login = {"url": url, "token": token, "certificate": certificate}
         return client
 
     @property
     def config_file(self) -> Path | None:
-        """None: the default file, which need not exist."""
+        """Return the file given with `--config`, or None for the default file, which need not exist."""
         return self._config
 
     # --- where provd is ---
 
     @cached_property
     def login(self) -> Json | None:
-        """The saved login on another machine. None: provd runs on this one."""
+        """Return the URL, token and certificate for a remote provd, or None to use the local socket.
+
+        They come from the last `provd login`, or from `--server` with $PROVD_TOKEN. Raises `WrongUse` if the
+        login file is unreadable, or if there is no login for `--server`.
+        """
         given = self._server or ""
         if given.startswith("/") or (self._config is not None and not given):
             return None
@@ -81,7 +90,7 @@ class Client:
 
     @cached_property
     def socket(self) -> Path:
-        """On this machine."""
+        """Return the path of the Unix socket of the provd on this machine."""
         if self._server:
             return Path(self._server)
         if self.config_file in (None, DEFAULT_CONFIG) and not os.environ.get("RUNTIME_DIRECTORY"):
@@ -94,11 +103,15 @@ class Client:
 
     @property
     def place(self) -> str:
+        """Return the URL or socket path of the daemon, for messages."""
         return str(self.login["url"] if self.login else self.socket)
 
     @cached_property
     def is_offline(self) -> bool:
-        """Whether the commands are for provd on this machine, and it is not running. Raises `Unreachable`."""
+        """Whether the commands are for the provd on this machine, and it is not running.
+
+        Raises `Unreachable` if this user may not connect to its socket.
+        """
         if self.login is not None:
             return False
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
@@ -112,6 +125,10 @@ class Client:
 
     @cached_property
     def _http(self) -> "Server":
+        """Return the HTTP client for the saved login or the local socket.
+
+        Raises `Unreachable`, with advice, if the local daemon is not running.
+        """
         from provd.system.command_http import Server
 
         if self.login is not None:
@@ -140,7 +157,10 @@ class Client:
         return self.request("POST", path, body, **query)
 
     def request(self, method: str, path: str, body: object = None, /, **query: object) -> Any:
-        """The JSON of the response, or None. Raises `Failed`, `Blocked` or `Unreachable`."""
+        """Send a request with a JSON body, and return the JSON of the response, or None if it is empty.
+
+        Raises `Failed`, `WrongUse`, `Blocked` or `Unreachable`.
+        """
         sent = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         headers = {} if body is None else {"Content-Type": "application/json"}
         with self._send(method, _target(path, query), body=sent, headers=headers) as response:
@@ -148,7 +168,7 @@ class Client:
         return json.loads(content) if content else None
 
     def append(self, path: str, offset: int, data: bytes) -> Json:
-        """Send a chunk of an upload."""
+        """Send the chunk of an upload that begins at `offset`, and return the new state of the upload."""
         headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": str(offset)}
         with self._send("PATCH", path, body=data, headers=headers) as response:
             upload: Json = json.loads(response.read())
@@ -157,11 +177,15 @@ class Client:
     def stream(
         self, path: str, seconds: float = STREAM_SECONDS, /, **query: object
     ) -> "AbstractContextManager[Response]":
-        """`seconds`: how long provd may be silent."""
+        """Open a GET request whose response is read as it arrives. `seconds` is the read timeout."""
         return self._send("GET", _target(path, query), seconds=seconds)
 
     @contextmanager
     def _send(self, method: str, target: str, **details: Any) -> "Iterator[Response]":
+        """Send a request and yield its response.
+
+        Error statuses and connection failures raise command errors.
+        """
         from provd.system.command_http import TransportError
 
         try:
@@ -175,16 +199,17 @@ class Client:
     # --- hosts ---
 
     def hosts(self) -> list[Json]:
-        found: list[Json] = []
+        """Return all registered hosts, from all pages of the list."""
+        hosts: list[Json] = []
         path: str | None = "/api/hosts?limit=1000"
         while path:
             page = self.get(path)
-            found += page["hosts"]
+            hosts += page["hosts"]
             path = page["next"]
-        return found
+        return hosts
 
     def host(self, name: str) -> Json:
-        """By name, MAC address or id."""
+        """Return the host with this name, MAC address or ID. Raises `Failed`, and suggests a similar name."""
         hosts = self.hosts()
         for host in hosts:
             if name.lower() in (host["hostname"].lower(), host["mac"], str(host["id"])):
@@ -196,7 +221,7 @@ class Client:
 
 
 def service_failure() -> str:
-    """Why the systemd service ended. Empty: it was stopped, or there is none."""
+    """Return why the systemd service has failed, or an empty text if it was stopped or does not exist."""
     import subprocess
 
     command = ["systemctl", "show", "--property=Result,ExecMainStatus,StatusText", "provd.service"]
@@ -204,16 +229,19 @@ def service_failure() -> str:
         shown = subprocess.run(command, capture_output=True, text=True, timeout=5).stdout
     except (OSError, subprocess.TimeoutExpired):
         return ""
-    found = dict(line.partition("=")[::2] for line in shown.splitlines())
-    if found.get("Result", "success") == "success":
+    properties = dict(line.partition("=")[::2] for line in shown.splitlines())
+    if properties.get("Result", "success") == "success":
         return ""
     # After another exit code, the text may still be that of the running daemon.
-    is_mistake = (found["Result"], found.get("ExecMainStatus")) == ("exit-code", str(WrongUse.exit_code))
-    return (is_mistake and found.get("StatusText")) or "`systemctl status provd` shows why"
+    is_mistake = (properties["Result"], properties.get("ExecMainStatus")) == (
+        "exit-code",
+        str(WrongUse.exit_code),
+    )
+    return (is_mistake and properties.get("StatusText")) or "`systemctl status provd` shows why"
 
 
 def problem_of(status: int, content_type: str, body: bytes) -> click.ClickException:
-    """The error for a problem document (RFC 9457)."""
+    """Return the command error for an HTTP error response, usually a problem document (RFC 9457)."""
     try:
         document = json.loads(body)
     except ValueError:
@@ -235,5 +263,6 @@ def problem_of(status: int, content_type: str, body: bytes) -> click.ClickExcept
 
 
 def _target(path: str, query: dict[str, object]) -> str:
+    """Return `path` with the query parameters appended. Those that are None are left out."""
     given = urlencode({key: value for key, value in query.items() if value is not None})
     return f"{path}{'&' if '?' in path else '?'}{given}" if given else path

@@ -103,7 +103,7 @@ ALIASES = {
     "cluster renew": "cluster rebuild",
     "cluster renewal": "cluster rollout",
 }
-"""These work like the command that they stand for. No help lists them."""
+"""Hidden alternative names, each with the command that it stands for. No help lists them."""
 
 
 @click.group(
@@ -132,6 +132,7 @@ def provd(context: click.Context, server: str | None, config: Path | None) -> No
 
 
 def use_config(context: click.Context, _option: click.Parameter, file: Path | None) -> None:
+    """Handle `--config` after a command's name: replace the client with one that uses this file."""
     if file is not None:
         context.obj = Client(config=file)
 
@@ -169,7 +170,7 @@ def man_page() -> None:
 
 
 def find(path: str) -> click.Command:
-    """By words such as `host list`."""
+    """Return the command with this path, such as `host list`."""
     command: click.Command = provd
     for word in path.split():
         assert isinstance(command, click.Group)
@@ -178,14 +179,16 @@ def find(path: str) -> click.Command:
 
 
 def _names_in(group: str, paths: Mapping[str, str]) -> list[str]:
+    """Return the last word of each command path that is directly in `group`."""
     return [path.rpartition(" ")[2] for path in paths if path.rpartition(" ")[0] == group]
 
 
-def _fill(group: click.Group, path: str) -> None:
-    """Add the commands of other modules, and the aliases."""
+def _add_subcommands(group: click.Group, path: str) -> None:
+    """Add the commands of other modules and the aliases to a group. Each is loaded at its first use."""
     own = group.commands
 
     def load(name: str) -> click.Command:
+        """Import and prepare the group's command `name`. For an alias, return a hidden copy of its target."""
         inner = f"{path} {name}".lstrip()
         if inner in ALIASES:
             alias = copy(find(ALIASES[inner]))
@@ -199,10 +202,14 @@ def _fill(group: click.Group, path: str) -> None:
 
 
 def _prepare(command: click.Command, path: str) -> None:
+    """Complete a command that was just loaded, and set its short help.
+
+    A group gets its subcommands. Any other command gets a hidden `--config` and its deprecated behaviour.
+    """
     # Lists show the whole first paragraph. click would cut it off.
     command.short_help = " ".join(cleandoc(command.help or "").partition("\n\n")[0].split())
     if isinstance(command, click.Group):
-        _fill(command, path)
+        _add_subcommands(command, path)
         return
     # The global option also works after the command.
     file = click.Path(path_type=Path)
@@ -212,11 +219,14 @@ def _prepare(command: click.Command, path: str) -> None:
     deprecated_commands.wrap(command, path)
 
 
-_fill(provd, "")
+_add_subcommands(provd, "")
 
 
 def run(arguments: Sequence[str]) -> int:
-    """The exit code. `deploy/docs/command-line.md` lists all."""
+    """Run a command line, print its errors, and return the exit code.
+
+    `deploy/docs/command-line.md` lists the codes.
+    """
     errors: Sequence[Exception] = ()
     try:
         return _run(arguments)
@@ -224,16 +234,20 @@ def run(arguments: Sequence[str]) -> int:
         errors = leaves_of(group)
     for error in errors:
         click.echo(f"Error: {sentence_of(error)}", err=True)
-    return WrongUse.exit_code if any(isinstance(one, ConfigError) for one in errors) else Failed.exit_code
+    return WrongUse.exit_code if any(isinstance(error, ConfigError) for error in errors) else Failed.exit_code
 
 
 def sentence_of(error: Exception) -> str:
+    """Return the message of an error. That of an `OSError` begins with the file name, if it has one."""
     if isinstance(error, OSError) and error.filename:
         return f"{error.filename}: {error.strerror}"
     return str(error)
 
 
 def _run(arguments: Sequence[str]) -> int:
+    """Run the command through click, print click's errors and the checks that did not pass, and return the
+    exit code.
+    """
     try:
         code = provd.main(list(arguments), prog_name="provd", standalone_mode=False)
         return code if isinstance(code, int) else 0

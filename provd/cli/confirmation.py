@@ -1,4 +1,4 @@
-"""What stands before the question of a rebuild, a replacement or an update."""
+"""Prints the checks and the summary before a rebuild, a replacement or an update is confirmed."""
 
 import re
 import shutil
@@ -17,7 +17,11 @@ verbose_option = click.option(
 
 
 def print_findings(reports: Sequence[Json], verbose: bool) -> None:
-    """The warnings and blocks of each host, and the number of the other checks."""
+    """Print the warnings and blockers of preflight reports to stderr, and count the other checks.
+
+    A finding that several hosts share is printed once. With `verbose`, it prints all checks, the restore
+    preview and the steps of each host.
+    """
     if verbose:
         for report in reports:
             click.secho(f"{report['hostname']}:", bold=True, err=True)
@@ -26,42 +30,46 @@ def print_findings(reports: Sequence[Json], verbose: bool) -> None:
             if report.get("steps"):
                 click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
         return
-    found = [(one["hostname"], check) for one in reports for check in one["checks"]]
-    passed = sum(check["result"] == "ok" for _, check in found)
-    notes = sum(_is_mere_note(check) for _, check in found)
+    host_checks = [(report["hostname"], check) for report in reports for check in report["checks"]]
+    passed = sum(check["result"] == "ok" for _, check in host_checks)
+    notes = sum(_is_routine(check) for _, check in host_checks)
     hosts_of: dict[tuple[str, ...], tuple[Json, list[str]]] = {}
-    for host, check in found:
-        if check["result"] != "ok" and not _is_mere_note(check):
+    for host, check in host_checks:
+        if check["result"] != "ok" and not _is_routine(check):
             key = tuple(check[field] for field in ("name", "result", "message", "evidence", "advice"))
             hosts_of.setdefault(key, (check, []))[1].append(host)
     shown = [
-        {**check, "message": _of_hosts(check["message"], hosts, len(reports))}
+        {**check, "message": _with_hostnames(check["message"], hosts, len(reports))}
         for check, hosts in hosts_of.values()
     ]
     counts = f"{counted(passed, 'check')} passed" + (f", {counted(notes, 'note')}" if notes else "")
     print_checks(shown, f"{counts}. To see all: --verbose", err=True)
 
 
-def _is_mere_note(check: Json) -> bool:
+def _is_routine(check: Json) -> bool:
+    """Whether a check is marked as routine, so that it is only counted and not printed."""
     return bool(check.get("routine"))
 
 
-def _of_hosts(text: str, hosts: Sequence[str], total: int) -> str:
-    """With the names of the hosts, unless it applies to all."""
+def _with_hostnames(text: str, hosts: Sequence[str], total: int) -> str:
+    """Return `text` with the host names in front, unless it applies to all `total` hosts."""
     return text if len(hosts) == total else f"{', '.join(hosts)}: {text}"
 
 
 def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
-    """For `print_summary`: all that does not come back as it was."""
+    """Return what an operation interrupts, changes, archives and loses, as sections for `print_summary`."""
 
     def lines(key: str) -> list[str]:
+        """Return the entries of one list of all restore previews, each once, with the hosts that it applies
+        to.
+        """
         hosts_of: dict[str, dict[str, None]] = {}
         for report in reports:
             for item in (report.get("forecast") or {}).get(key, ()):
                 # What every system has differs only in its size.
                 text = re.sub(r" \([\d.]+ \w+\)$", "", item["text"]) if item.get("usual") else item["text"]
                 hosts_of.setdefault(text, {})[report["hostname"]] = None
-        return [_of_hosts(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
+        return [_with_hostnames(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
 
     restarts = [name for report in reports if report.get("drain") for name in report.get("interrupted", ())]
     off = [name for report in reports if report.get("back_up_guests") for name in report["sitting_out"]]
@@ -74,6 +82,7 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
 
 
 def print_summary(parts: Mapping[str, Iterable[str]]) -> None:
+    """Print titled sections to stderr in two columns, wrapped to the terminal. Empty ones are left out."""
     indent = " " * (max(map(len, parts)) + 2)
     width = min(shutil.get_terminal_size().columns, WIDEST) - len(indent)
     click.echo(err=True)

@@ -17,7 +17,7 @@ class Failed(click.ClickException):
 
 
 class Unanswered(Failed):
-    """provd needs one more field in the request."""
+    """provd needs one more field in the request. `field` names it, and `cause` says why."""
 
     def __init__(self, message: str, field: str, cause: str) -> None:
         super().__init__(message)
@@ -50,12 +50,17 @@ class Blocked(click.ClickException):
 
 
 def raise_if_blocked(reports: Sequence[Mapping[str, Any]]) -> None:
-    """With all checks of the first blocked host, and what else blocks the others."""
-    if blocked := [one for one in reports if one["verdict"] == "blocked"]:
+    """Raise `Blocked` if any of the preflight reports is blocked.
+
+    The error has all checks of the first blocked host, and the additional blockers of the others.
+    """
+    if blocked := [report for report in reports if report["verdict"] == "blocked"]:
         checks = list(blocked[0]["checks"])
         for report in blocked[1:]:
-            checks += [one for one in report["checks"] if one["result"] == "blocked" and one not in checks]
-        raise Blocked(" ".join(one["message"] for one in blocked), checks)
+            checks += [
+                check for check in report["checks"] if check["result"] == "blocked" and check not in checks
+            ]
+        raise Blocked(" ".join(report["message"] for report in blocked), checks)
 
 
 class Unreachable(click.ClickException):

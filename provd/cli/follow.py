@@ -21,9 +21,10 @@ BATCH = 1000
 
 
 def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[Json]]:
-    """The log lines after the id `after`, then new ones until the operation ends.
+    """Yield batches of an operation's log lines after the ID `after`, and new ones until it ends.
 
-    Also yields an empty list after 10 seconds without a new line.
+    It also yields an empty list after 10 seconds without a new line. If the connection is lost, it
+    reconnects, and raises `Unreachable` after five minutes without a response.
     """
     answered = time.monotonic()
     is_reported = False
@@ -52,7 +53,7 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
 
 
 def log_after(client: Client, operation_id: int, after: int) -> list[Json]:
-    """Oldest first."""
+    """Return the next batch of an operation's log lines after the ID `after`, oldest first."""
     found: list[Json] = client.get("/api/activity", operation_id=operation_id, after=after, limit=BATCH)[
         "activity"
     ]
@@ -60,7 +61,7 @@ def log_after(client: Client, operation_id: int, after: int) -> list[Json]:
 
 
 def _events(lines: Iterable[str], operation_id: int) -> Iterator[bool]:
-    """From server-sent events: True if something happened to the operation, False for a heartbeat."""
+    """Parse server-sent events: yield True if the operation may have changed, and False for a heartbeat."""
     event = ""
     for line in lines:
         key, _, value = line.partition(": ")
@@ -73,6 +74,7 @@ def _events(lines: Iterable[str], operation_id: int) -> Iterator[bool]:
 
 
 def print_lines(lines: Iterable[Json], *, err: bool = False) -> None:
+    """Print log lines with their local time. Warnings and errors are coloured."""
     colours = {"warning": "yellow", "error": "red"}
     for line in lines:
         at = time.strftime("%H:%M:%S", time.localtime(seconds_of(line["at"])))
@@ -83,12 +85,12 @@ def print_lines(lines: Iterable[Json], *, err: bool = False) -> None:
 
 
 def seconds_of(at: str) -> float:
-    """Since 1970, for a time of the API."""
+    """Convert an ISO timestamp of the API to seconds since 1970."""
     return datetime.fromisoformat(at).timestamp()
 
 
 def check_outcome(operation: Json) -> None:
-    """Raises `Failed` unless the operation succeeded."""
+    """Raise `Failed`, with the cause, evidence and advice, unless the operation succeeded."""
     if operation["outcome"] == "done":
         return
     title = f"{title_of(operation)} {operation['outcome']}:"

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
+    """Run the command line, by default that of `sys.argv`, and return the exit code."""
     words = list(sys.argv[1:] if arguments is None else arguments)
     if words[:1] == ["serve"]:
         # The daemon does not need the modules of the other commands, which would take memory.

@@ -24,10 +24,12 @@ EXIT_STATUS = {
 
 
 def render(program: click.Group) -> str:
+    """Return the man page of `program` as roff source."""
     return "\n".join(_lines(program)) + "\n"
 
 
 def _lines(program: click.Group) -> Iterator[str]:
+    """Yield the roff lines of the whole man page, section by section."""
     context = click.Context(program, info_name="provd")
     yield f'.TH PROVD 1 "" "provd {__version__}"'
     yield from (".SH NAME", f"provd \\- {_escape(program.get_short_help_str(200).rstrip('.'))}")
@@ -45,6 +47,7 @@ def _lines(program: click.Group) -> Iterator[str]:
 
 
 def _commands(group: click.Group, context: click.Context) -> Iterator[str]:
+    """Yield the roff lines for each visible command of a group and its subgroups: usage, help and options."""
     for name in group.commands:
         command = group.commands[name]
         if command.hidden:
@@ -60,7 +63,10 @@ def _commands(group: click.Group, context: click.Context) -> Iterator[str]:
 
 
 def _description(command: click.Command) -> Iterator[str]:
-    """Lines are not joined in paragraphs that begin with `\\b`, as in the output of `--help`."""
+    r"""Yield a command's help text as roff paragraphs.
+
+    Lines are not joined in paragraphs that begin with `\b`, as in the output of `--help`.
+    """
     for number, paragraph in enumerate(cleandoc(command.help or "").split("\n\n")):
         if number > 0:
             yield ".PP"
@@ -69,6 +75,7 @@ def _description(command: click.Command) -> Iterator[str]:
 
 
 def _options(command: click.Command, context: click.Context) -> Iterator[str]:
+    """Yield the roff lines for a command's visible options, except `--help`."""
     for parameter in command.get_params(context):
         record = parameter.get_help_record(context)
         if record is not None and isinstance(parameter, click.Option) and "--help" not in parameter.opts:
@@ -76,6 +83,6 @@ def _options(command: click.Command, context: click.Context) -> Iterator[str]:
 
 
 def _escape(text: str) -> str:
-    """Text in which roff sees no commands."""
+    """Escape text so that roff sees no commands in it."""
     escaped = text.strip().replace("\\", "\\e").replace("-", "\\-")
     return f"\\&{escaped}" if escaped.startswith((".", "'")) else escaped

@@ -57,7 +57,10 @@ Json = dict[str, Any]
 
 
 def owner_of(directory: Path) -> pwd.struct_passwd | None:
-    """The user who owns the state directory, if this process is root and they are not."""
+    """Return the user who owns the directory, if this process is root and the owner is not. Otherwise None.
+
+    Raises `Refused` if the owner has no account.
+    """
     if os.geteuid() != 0 or not directory.exists() or (uid := directory.stat().st_uid) == 0:
         return None
     try:
@@ -86,14 +89,20 @@ def as_owner(directory: Path) -> Iterator[None]:
 
 @contextmanager
 def open_state(config: Config) -> Iterator[Store]:
-    """Raises `ConfigError` if a daemon uses this state."""
+    """Lock the state directory, and open the database as its owner.
+
+    Raises `ConfigError` if a daemon uses this state.
+    """
     state_dir = config.paths.state_dir
     with as_owner(state_dir), sole_daemon(state_dir), open_store(database_path(config)) as store:
         yield store
 
 
 def check_config(file: Path | None) -> tuple[str, list[Check]]:
-    """The active settings, and what they lack. Raises `ConfigError` with all mistakes."""
+    """Validate the configuration, and return the active settings as text, and checks for what they lack.
+
+    Raises `ConfigError` with all mistakes.
+    """
     config = load_settings(file, os.environ)
     has_file = config.source.exists()
     with as_owner(config.paths.state_dir):
@@ -104,7 +113,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
     origin = f"{types.path}: " if types.from_file == types.current and types.current else ""
     names = f"{origin}{len(types.current)} server types: {', '.join(sorted(types.current))}"
     # The sealing key can be a credential of the service, so the stored hash is not opened.
-    if any(one.key == ROOT_HASH for one in settings.peek(config.paths.database)):
+    if any(setting.key == ROOT_HASH for setting in settings.peek(config.paths.database)):
         config.credentials = attrs.evolve(config.credentials, root_password_hash=Secret(MASK))
     checks = [
         *([] if config.network_confirmed else [review.unconfirmed_network()]),
@@ -115,21 +124,31 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
 
 
 def examine_network(file: Path | None, listening: float | None) -> Json:
-    """`listening`: seconds to wait for replies; None: send nothing."""
+    """Run the doctor's checks without the daemon, and return the result as the API would.
+
+    `listening` is how many seconds to wait for replies. With None, no packets are sent.
+    """
     checks = run_checks(load_settings(file, os.environ), listening)
     return {"healthy": healthy(checks), "checks": checks_view(checks)}
 
 
 def run_checks(config: Config, listening: float | None) -> list[Check]:
+    """Run the doctor's checks in this process. Credentials are checked with the rights of provd's user.
+
+    `listening` is how many seconds to wait for replies. With None, no packets are sent.
+    """
     credentials = credentials_dir(os.environ)
     with as_owner(config.paths.state_dir):  # root can read all files, but provd cannot
         readable = list(check_credentials(config.credentials, credentials))
-    found = trio.run(partial(examine, config, os.environ, listening=listening))
-    return [*(check for check in found if check.name != "credentials"), *readable]
+    checks = trio.run(partial(examine, config, os.environ, listening=listening))
+    return [*(check for check in checks if check.name != "credentials"), *readable]
 
 
 def fault_report(file: Path | None, operation: str | None, why_offline: str) -> str:
-    """Raises `NotFound` for an unknown operation."""
+    """Return the text of a fault report, made without the daemon.
+
+    Raises `NotFound` for an unknown operation.
+    """
     return write_offline(
         file,
         os.environ,
@@ -141,12 +160,14 @@ def fault_report(file: Path | None, operation: str | None, why_offline: str) -> 
 
 
 def list_routers(file: Path | None) -> list[Json]:
+    """Return the PXE boot settings to enter in each known kind of router, without the daemon."""
     return [attrs.asdict(snippet) for snippet in router_snippets(load_settings(file, os.environ))]
 
 
 def import_image(
     file: Path | None, iso: Path, sha256: str | None, name: str | None, make_default: bool, progress: Progress
 ) -> Json:
+    """Import an installer ISO while the daemon is stopped, and return the image as the API would."""
     config = load_settings(file, os.environ)
     with open_state(config) as store:
         if not os.access(iso, os.R_OK, effective_ids=True):
@@ -165,6 +186,10 @@ def import_image(
 
 
 def create_sign_in_link(file: Path | None, user: str, role: Role) -> Json:
+    """Create a sign-in link while the daemon is stopped.
+
+    Returns its URL and the certificate's fingerprint.
+    """
     config = load_settings(file, os.environ)
     with open_state(config) as store:
         link = trio.run(
@@ -174,13 +199,17 @@ def create_sign_in_link(file: Path | None, user: str, role: Role) -> Json:
 
 
 def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
-    """It does not read the stored values, so it also removes one that keeps provd from starting."""
+    """Delete stored settings while the daemon is stopped.
+
+    It does not read the stored values, so it also removes one that keeps provd from starting.
+    """
     for key in keys:
         if reason := why_not_stored(key):
             raise ConfigError(f"{key}: {reason}")
     config = load_file(file, os.environ)
 
     def remove(change: Change) -> None:
+        """Delete the keys in this transaction, and record those that existed in the activity log."""
         if removed := [key for key in keys if settings.remove(change.db, key)]:
             message = f"the command line changed the settings: {', '.join(removed)}"
             change.note(NewActivity(event=Event.SETTINGS_CHANGED, message=message))
@@ -192,6 +221,7 @@ def unset_settings(file: Path | None, keys: Sequence[str]) -> None:
 
 
 def save_backup(file: Path | None, target: IO[bytes]) -> None:
+    """Write a consistent copy of the database to `target`, while the daemon is stopped."""
     config = load_settings(file, os.environ)
     if not database_path(config).exists():
         raise NotFound(f"there is no database {database_path(config)} yet")
@@ -204,7 +234,10 @@ def save_backup(file: Path | None, target: IO[bytes]) -> None:
 
 
 def check_before_copy(source: BufferedReader, header: bytes) -> None:
-    """A wrong file, such as an ISO, must not fill the state directory."""
+    """Raise `StoreError` if a backup file is too large, or does not begin with `header`.
+
+    A wrong file, such as an ISO, must not fill the state directory.
+    """
     if os.fstat(source.fileno()).st_size > LARGEST_BACKUP:
         raise StoreError(f"cannot restore {source.name}: it is larger than {LARGEST_BACKUP >> 30} GiB")
     if not source.peek(len(header)).startswith(header):
@@ -212,7 +245,10 @@ def check_before_copy(source: BufferedReader, header: bytes) -> None:
 
 
 def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[str]]:
-    """Returns where the replaced database is, if there was one, and the paused operations."""
+    """Replace the database with a backup while the daemon is stopped. `-` reads it from stdin.
+
+    Returns where the replaced database is kept, if there was one, and the titles of the paused operations.
+    """
     config = load_file(file, os.environ)
     state_dir = config.paths.state_dir
     with ExitStack() as stack:
@@ -234,4 +270,4 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
                 copyfileobj(source, target)
         kept = state_dir / KEPT if database_path(config).exists() else None
         paused = restore(directory / backup.name, database_path(config), original=backup)
-    return kept, [f"{one.noun} {one.id} of {one.hostname}" for one in paused]
+    return kept, [f"{operation.noun} {operation.id} of {operation.hostname}" for operation in paused]

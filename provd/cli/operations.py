@@ -30,7 +30,10 @@ def operation() -> None:
 
 
 def find(client: Client, wanted: str) -> Json:
-    """By its number, or the latest one of a host, also of a removed one."""
+    """Return the operation with this number, or the latest one of the host with this name.
+
+    The host may have been removed. Raises `Failed` if there is no such operation.
+    """
     if wanted.isdigit():
         by_number: Json = client.get(f"/api/operations/{wanted}")
         return by_number
@@ -38,9 +41,9 @@ def find(client: Client, wanted: str) -> Json:
         host = client.host(wanted)
     except Failed:
         recent: list[Json] = client.get("/api/operations", limit=1000)["operations"]
-        for one in recent:
-            if one["host_id"] is None and one["hostname"].lower() == wanted.lower():
-                return one
+        for operation in recent:
+            if operation["host_id"] is None and operation["hostname"].lower() == wanted.lower():
+                return operation
         raise
     latest: list[Json] = client.get("/api/operations", host_id=host["id"], limit=1)["operations"]
     if not latest:
@@ -54,27 +57,28 @@ def find(client: Client, wanted: str) -> Json:
 @click.pass_obj
 def list_operations(client: Client, everything: bool, output: str) -> None:
     """List running and paused operations."""
-    found = client.get("/api/operations", limit=1000)["operations"]
-    found = [one for one in found if everything or one["active"]]
+    operations = client.get("/api/operations", limit=1000)["operations"]
+    operations = [operation for operation in operations if everything or operation["active"]]
     if output == "json":
-        print_json(found)
+        print_json(operations)
         return
     rows = [
         (
-            one["id"],
-            kind_of(one),
-            one["hostname"],
-            minute(one["started_at"]),
-            one["started_by"],
-            state_of(one),
+            operation["id"],
+            kind_of(operation),
+            operation["hostname"],
+            minute(operation["started_at"]),
+            operation["started_by"],
+            state_of(operation),
         )
-        for one in found
+        for operation in operations
     ]
     print_table(("id", "kind", "host", "started", "by", "state"), rows, none="No operation is running")
 
 
-def state_of(one: Json) -> str:
-    return f"paused: {one['paused']}" if one["paused"] else one["outcome"] or "running"
+def state_of(operation: Json) -> str:
+    """Return an operation's state as text: paused with the reason, its outcome, or `running`."""
+    return f"paused: {operation['paused']}" if operation["paused"] else operation["outcome"] or "running"
 
 
 @operation.command()
@@ -139,11 +143,12 @@ def log(client: Client, operation: str, follows: bool) -> None:
 @click.pass_obj
 def cancel(client: Client, operations: tuple[str, ...], yes: bool, output: str) -> None:
     """Cancel operations. Shows first what that undoes."""
-    for one in operations:
-        cancel_operation(client, find(client, one)["id"], yes, output)
+    for wanted in operations:
+        cancel_operation(client, find(client, wanted)["id"], yes, output)
 
 
 def cancel_operation(client: Client, number: int, yes: bool, output: str) -> None:
+    """Cancel an operation and print the result. If it is active, first show what is undone, and ask."""
     if client.get(f"/api/operations/{number}")["outcome"] is None:
         for sentence in client.get(f"/api/operations/{number}/progress")["undo"]:
             click.echo(f"- {sentence}", err=True)
@@ -166,8 +171,8 @@ def resume(client: Client, operations: tuple[str, ...], yes: bool, output: str) 
 
     A host that waits for its installation will be erased.
     """
-    for one in operations:
-        found = find(client, one)
+    for wanted in operations:
+        found = find(client, wanted)
         title = title_of(found)
         confirm(f"Continue {title}? This may erase the disks of {found['hostname']}.", yes)
         finish(client, client.post(f"/api/operations/{found['id']}/resume"), False, output)
@@ -184,7 +189,10 @@ def password(client: Client, operation: str) -> None:
 
 
 def finish(client: Client, started: Json, waits: bool, output: str) -> None:
-    """Report a started operation, or wait for its end. Raises `Failed` unless it succeeds."""
+    """Report that an operation has started, or with `waits` follow it to its end and print the result.
+
+    With `waits`, it raises `Failed` unless the operation succeeds.
+    """
     title = title_of(started)
     if waits:
         from provd.cli.wait import wait

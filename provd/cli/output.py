@@ -34,7 +34,7 @@ WIDEST = 110
 
 
 def complete_host(context: click.Context, _: click.Parameter, start: str) -> list[CompletionItem]:
-    """For the shell. Without provd there are no suggestions."""
+    """Return the host names that begin with `start`, for shell completion. There are none without provd."""
     client = context.find_object(Client) or Client()
     try:
         names = [host["hostname"] for host in client.hosts()]
@@ -44,7 +44,7 @@ def complete_host(context: click.Context, _: click.Parameter, start: str) -> lis
 
 
 def output_option(command: Command) -> Command:
-    """With the hidden flag of provd 0.1, for its scripts."""
+    """Add the option `--output table|json` to a command, and the hidden `--json` for scripts of provd 0.1."""
     json = click.option("--json", "output", flag_value="json", hidden=True)
     choice = click.option(
         "-o",
@@ -76,6 +76,10 @@ host_argument = click.argument("host", shell_complete=complete_host)
 
 
 def password_file_option(what: str) -> Callable[[Command], Command]:
+    """Return a decorator for `--password-file`, which passes the file's first line as `password`.
+
+    `what` begins the help text.
+    """
     return click.option(
         "--password-file",
         "password",
@@ -90,7 +94,7 @@ password_option = password_file_option("The cluster's root password, if provd do
 
 
 def read_password(file: IO[bytes]) -> str:
-    """The first line. The rest of stdin may have the answers to questions."""
+    """Return the first line of a file as a password. The rest of stdin may have the answers to questions."""
     line = file.readline(LARGEST_CREDENTIAL + 1)
     if len(line) > LARGEST_CREDENTIAL:
         raise click.BadParameter(f"its first line is larger than {LARGEST_CREDENTIAL} bytes")
@@ -101,7 +105,10 @@ def read_password(file: IO[bytes]) -> str:
 
 
 def confirm(question: str, yes: bool, *, name: str | None = None) -> None:
-    """Ask on a terminal. Scripts need `--yes`. With a `name`, the user has to type it."""
+    """Ask for confirmation unless `yes` is set, and raise `click.Abort` if the user declines.
+
+    Without a terminal it raises `WrongUse`, so scripts need `--yes`. With a `name`, the user has to type it.
+    """
     if yes:
         return
     if not sys.stdin.isatty():
@@ -121,7 +128,7 @@ def print_json(value: object) -> None:
 
 
 def print_table(header: Sequence[str], rows: Iterable[Sequence[object]], *, none: str) -> None:
-    """`none` is printed if there are no rows."""
+    """Print rows in aligned columns under a header. If there are no rows, print `none` to stderr."""
     cells = [[str(cell) for cell in row] for row in rows]
     if not cells:
         click.echo(none, err=True)
@@ -136,7 +143,7 @@ def print_table(header: Sequence[str], rows: Iterable[Sequence[object]], *, none
 
 
 def print_fields(fields: Mapping[str, object]) -> None:
-    """One per line, without empty ones."""
+    """Print each name with its value on a line, aligned. Empty values are left out."""
     known = {name: str(value) for name, value in fields.items() if value not in (None, "", [])}
     width = max(map(len, known))
     for name, value in known.items():
@@ -144,13 +151,14 @@ def print_fields(fields: Mapping[str, object]) -> None:
 
 
 def age(at: str | None) -> str:
-    """`3 min ago`"""
+    """Return how long ago an ISO timestamp was, like `3 min ago`, or `never` for None."""
     if at is None:
         return "never"
     return f"{duration(max(0, (clock.now() - datetime.fromisoformat(at)).total_seconds()))} ago"
 
 
 def minute(at: str | None) -> str:
+    """Format an ISO timestamp as local time to the minute, like `2026-03-14 09:30`, or `never` for None."""
     return f"{datetime.fromisoformat(at).astimezone():%Y-%m-%d %H:%M}" if at else "never"
 
 
@@ -158,7 +166,7 @@ def minute(at: str | None) -> str:
 
 
 def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, err: bool = False) -> None:
-    """The results of preflight, doctor, cluster and readiness."""
+    """Print check results, such as those of preflight or doctor, and then `conclusion` if there is one."""
     width = min(shutil.get_terminal_size().columns, WIDEST)
     for line in check_lines(list(checks), width):
         click.echo(line, err=err)
@@ -167,7 +175,7 @@ def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, e
 
 
 def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str]:
-    """Each check with its evidence and advice."""
+    """Yield the output lines of checks: symbol, name and message, then evidence and advice below."""
     name = max((len(check_words(check["name"])) for check in checks), default=0)
     indent = " " * (name + 4)
     for check in checks:
@@ -181,7 +189,10 @@ def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str
 
 
 def folded(text: str, width: int, indent: str) -> str:
-    """What stands in backticks stays on one line, so that it can be copied."""
+    """Wrap text to `width`, with `indent` before each line after the first.
+
+    Text in backticks stays on one line, so that it can be copied.
+    """
     glued = re.sub("`[^`]*`", lambda code: code[0].replace(" ", "\0"), text)
     lines = textwrap.wrap(glued, max(width, 30), break_long_words=False, break_on_hyphens=False)
     return f"\n{indent}".join(lines).replace("\0", " ")

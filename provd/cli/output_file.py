@@ -19,16 +19,23 @@ EXEC = "docker compose exec -T provd"
 
 
 def default_file(name: str) -> Path:
-    """In Docker, commands run in a directory that they cannot write, and that the owner does not see."""
+    """Return the default output file: `name`, or standard output in the root directory of the container.
+
+    In Docker, commands run in a directory that they cannot write, and that the owner does not see.
+    """
     return STDOUT if in_docker() and Path.cwd() == Path("/") else Path(name)
 
 
 def _saving_outside(command: Sequence[str], file: Path) -> str:
-    """Without `set -C`, a repeated command would empty the file, which may be the only recovery key."""
+    """Return a shell line that runs `command` in the container and saves its output outside of it.
+
+    Without `set -C`, a repeated command would empty the file, which may be the only recovery key.
+    """
     return f"(set -C; {EXEC} {shlex.join(command)} > {shlex.quote(file.name)})"
 
 
 def described(file: Path) -> str:
+    """Describe an output file for a message. In Docker, this includes the command that copies it out."""
     if file == STDOUT:
         return "standard output"
     if not in_docker():
@@ -38,7 +45,11 @@ def described(file: Path) -> str:
 
 
 def cannot_write(file: Path, error: OSError, command: Sequence[str]) -> Failed:
-    """`command` has provd's arguments before the name of the file. Empty: its place is fixed."""
+    """Return the error for a file that could not be written, with advice on where else to save it.
+
+    `command` has provd's arguments before the name of the file. If it is empty, the place is fixed, and there
+    is no advice.
+    """
     if not command:
         return Failed(f"Cannot write {file}: {error.strerror}")
     advice = "Choose another place" + (f" with {command[-1]}" if command[-1] in ("--output", "--to") else "")
@@ -52,7 +63,11 @@ def cannot_write(file: Path, error: OSError, command: Sequence[str]) -> Failed:
 def writing(
     file: Path, command: Sequence[str], *, is_text: bool = False, replaces: bool = True, mode: int = 0o600
 ) -> Iterator[IO[bytes]]:
-    """After a failure, no incomplete file is left, and an older one is unchanged."""
+    """Open an output file for writing, or stdout for `-`. Only text may go to a terminal.
+
+    After a failure, no incomplete file is left, and an older one is unchanged. Without `replaces`, the file
+    must not exist. `command` is for the advice of `cannot_write`.
+    """
     if file == STDOUT:
         if sys.stdout.isatty() and not is_text:
             hint = f", and use `{EXEC}`" if in_docker() else ""

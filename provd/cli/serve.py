@@ -22,6 +22,10 @@ EXIT_CONFIG = 2
 
 
 def serve(arguments: Sequence[str]) -> int:
+    """Parse the arguments of `provd serve`, run the daemon until it ends, and return the exit code.
+
+    Errors are printed, and reported to systemd as the status of the service.
+    """
     parser = argparse.ArgumentParser(prog="provd serve", description="Run the daemon.")
     parser.add_argument(
         "--config",
@@ -49,4 +53,6 @@ def serve(arguments: Sequence[str]) -> int:
     if not errors:
         return 0
     systemd.notify(STATUS="; ".join(map(str, errors)))
-    return EXIT_CONFIG if any(isinstance(one, ConfigError | StoreDamaged) for one in errors) else EXIT_FAILED
+    return (
+        EXIT_CONFIG if any(isinstance(error, ConfigError | StoreDamaged) for error in errors) else EXIT_FAILED
+    )

@@ -1,4 +1,4 @@
-"""The commands for what operations have left behind on a host."""
+"""`provd host unfinished` and `provd host repair`: the steps that operations could not do or undo."""
 
 from urllib.parse import quote
 
@@ -20,20 +20,20 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
     path = f"/api/hosts/{found['id']}/leftovers"
     if dismiss is not None:
         client.request("DELETE", f"{path}/{quote(dismiss, safe='')}")
-    left = client.get(path)
+    unfinished = client.get(path)
     if output == "json":
-        print_json(left)
+        print_json(unfinished)
         return
-    rows = [(one["step"], one["message"]) for one in left["leftovers"]]
-    none = left["cannot_repair"] if found["operation_id"] else "No step is unfinished."
+    rows = [(step["step"], step["message"]) for step in unfinished["leftovers"]]
+    none = unfinished["cannot_repair"] if found["operation_id"] else "No step is unfinished."
     print_table(("step", "what is unfinished"), rows, none=none)
-    if rows and left.get("in_maintenance"):
+    if rows and unfinished.get("in_maintenance"):
         click.echo(
             f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
         )
     elif rows:
         click.echo(
-            left["cannot_repair"] or f"To resolve this: provd host repair {found['hostname']}", err=True
+            unfinished["cannot_repair"] or f"To resolve this: provd host repair {found['hostname']}", err=True
         )
 
 

@@ -22,7 +22,10 @@ STAGES = {"waiting": "dim", "done": "green", "failed": "red", "interrupted": "ye
 
 
 class Steps:
-    """The steps with the time that each takes. Rich draws it again several times a second."""
+    """The live display of an operation's steps with their durations.
+
+    Rich redraws it several times a second.
+    """
 
     def __init__(self, client: Client, operation: Json) -> None:
         self._client = client
@@ -33,6 +36,7 @@ class Steps:
         self.notes: list[str] = []
 
     def update(self, operation_id: int) -> None:
+        """Fetch the operation's current state, steps, guests and notes from the API."""
         self.operation = self._client.get(f"/api/operations/{operation_id}")
         progress = self._client.get(f"/api/operations/{operation_id}/progress")
         self.steps = progress["steps"]
@@ -44,6 +48,7 @@ class Steps:
             self.notes.append(f"Installer at {percent}%: {progress['installer_step']}")
 
     def __rich__(self) -> Group:
+        """Render the steps with their durations, then the progress of the guests, then the notes."""
         grid = Table.grid(padding=(0, 1))
         for step in self.steps:
             symbol, style = SYMBOLS.get(step["place"], ("", "bold"))
@@ -51,17 +56,19 @@ class Steps:
             until = seconds_of(step["until"]) if step["until"] else clock.time()
             took = duration(max(0, until - seconds_of(step["since"]))) if step["since"] else ""
             grid.add_row(self._spinner if spins else Text(symbol, style), Text(step["title"], style), took)
-            for one in step.get("steps", ()):  # An older daemon sends none.
-                if one["outcome"] == "failed":
-                    grid.add_row("", Text(f"  ✗ {one['title']}", "red"), "")
-                elif one["since"] and not one["outcome"] and one["title"] != step["title"]:
-                    grid.add_row("", Text(f"  {one['title']}…", "cyan"), "")
-        guests = (Text(f"  {guest_progress(one)}", STAGES.get(one["stage"], "cyan")) for one in self.guests)
+            for substep in step.get("steps", ()):  # An older daemon sends none.
+                if substep["outcome"] == "failed":
+                    grid.add_row("", Text(f"  ✗ {substep['title']}", "red"), "")
+                elif substep["since"] and not substep["outcome"] and substep["title"] != step["title"]:
+                    grid.add_row("", Text(f"  {substep['title']}…", "cyan"), "")
+        guests = (
+            Text(f"  {guest_progress(guest)}", STAGES.get(guest["stage"], "cyan")) for guest in self.guests
+        )
         return Group(grid, *guests, *(Text(note, "yellow") for note in self.notes))
 
 
 def notes(client: Client, operation: Json) -> list[str]:
-    """What the operation waits for, and what to do about it."""
+    """Return lines that say what an active operation waits for, and what the user can do about it."""
     if not operation["active"] or operation["host_id"] is None:
         return []
     host = client.get(f"/api/hosts/{operation['host_id']}")
@@ -83,7 +90,10 @@ def notes(client: Client, operation: Json) -> list[str]:
 
 
 def wait(client: Client, operation: Json) -> Json:
-    """The operation when it is over. Without a terminal, its log is shown instead of the steps."""
+    """Show an operation's progress until it ends, and return its final state.
+
+    Without a terminal, its log is shown instead of the steps. Ctrl-C ends the command, but not the operation.
+    """
     number = operation["id"]
     terminal = sys.stderr.isatty()
     title = capitalized(title_of(operation))
@@ -98,8 +108,8 @@ def wait(client: Client, operation: Json) -> Json:
         else:
             for lines in follow(client, number):
                 print_lines(lines, err=True)
-        over: Json = client.get(f"/api/operations/{number}")
-        return over
+        finished: Json = client.get(f"/api/operations/{number}")
+        return finished
     except KeyboardInterrupt:
         click.echo(
             f"\n{title} continues. To follow it: provd operation log -f {number}\n"

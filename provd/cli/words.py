@@ -1,4 +1,4 @@
-"""States, kinds and health as people read them. JSON has the names of the API."""
+"""Formats states, kinds and health for people. JSON output keeps the names of the API."""
 
 import click
 
@@ -10,16 +10,20 @@ STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
 
 
 def named_state(state: str) -> str:
-    """Like `waiting for boot (pxe_ready)`."""
+    """Return a host state in words, with its API name if that differs: `waiting for boot (pxe_ready)`."""
     return state if state_words(state) == state else f"{state_words(state)} ({state})"
 
 
 def styled_state(state: str) -> str:
+    """Return a host state in words, coloured for the terminal."""
     return click.style(named_state(state), fg=STATE_COLOURS.get(state, "cyan"))
 
 
 def styled_health(node: Json | None) -> str:
-    """Like `offline for 5 min`. Empty for a host that is no node of the cluster."""
+    """Return a node's health as coloured text, like `offline for 5 min`.
+
+    It is empty for a host that is no node.
+    """
     if node is None:
         return ""
     lasts = f" for {age(node['since']).removesuffix(' ago')}" if node["since"] else ""
@@ -28,6 +32,7 @@ def styled_health(node: Json | None) -> str:
 
 
 def attention_word(host: Json) -> str:
+    """Return in a word or two why a host needs attention, or an empty text if it needs none."""
     node = host.get("health")
     if host["attention"] == "leftovers":
         return "unfinished steps"
@@ -35,23 +40,24 @@ def attention_word(host: Json) -> str:
 
 
 def kind_of(operation: Json) -> str:
+    """Return the kind of an operation as people read it, such as `rebuild`."""
     from provd.domain.operations import kind_words  # Most commands start faster without it.
 
     return kind_words(operation["kind"])
 
 
 def title_of(operation: Json) -> str:
-    """Like `rebuild 17 of pve1`."""
+    """Return an operation's title, like `rebuild 17 of pve1`."""
     return f"{kind_of(operation)} {operation['id']} of {operation['hostname']}"
 
 
 def guest_label(guest: Json) -> str:
-    """`100 web`"""
+    """Return a guest's ID and name, like `100 web`."""
     return f"{guest['vmid']} {guest['name']}".rstrip()
 
 
 def guest_progress(guest: Json) -> str:
-    """`100 web → pve1: restoring (40%)`"""
+    """Return one line about a guest in an operation, like `100 web → pve1: restoring (40%)`."""
     target = f" → {guest['node']}" if guest["node"] else ""
     detail = f" ({guest['detail']})" if guest["detail"] else ""
     return f"{guest_label(guest)}{target}: {guest['stage']}{detail}"

@@ -30,7 +30,10 @@ class Deadlines:
     joining: Duration = 15 * 60.0
 
     def of(self, state: State) -> float:
-        """Raises `KeyError` for a state without a deadline."""
+        """Return the seconds that a host may stay in `state`.
+
+        Raises `KeyError` for a state without a deadline.
+        """
         return float(attrs.asdict(self)[state])
 
 
@@ -38,6 +41,7 @@ DEADLINE_STATES = tuple(State(attribute.name) for attribute in attrs.fields(Dead
 
 
 def deadline_state(state: State) -> State:
+    """Return the state if it has a deadline. Otherwise raise `Invalid`."""
     if state not in DEADLINE_STATES:
         raise Invalid(f"is not a state with a deadline; known here: {', '.join(DEADLINE_STATES)}")
     return state

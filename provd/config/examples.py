@@ -5,7 +5,7 @@ from copy import deepcopy
 from typing import Any
 
 ROOT_HASH = "$6$c425af27247c49af$"
-"""Its beginning. The password is unknown."""
+"""The beginning of the example's root password hash. The password is unknown."""
 FINGERPRINT = (
     "FB:D7:72:E8:1B:41:56:13:E6:1A:86:E4:27:62:3D:09:54:F8:7E:F2:C3:A2:1B:D8:1A:6A:A9:5F:C0:FC:0B:21"
 )
@@ -21,18 +21,21 @@ def has_example(value: object) -> bool:
 
 
 def without_examples(values: Mapping[str, object]) -> tuple[dict[str, object], list[str]]:
-    """The plain values of provisioning.yaml without those of the example, and the keys of these.
+    """Remove the example's values from the plain values of provisioning.yaml.
 
-    The example's addresses are common in real networks. They count only beside its hash or fingerprint.
+    Returns a copy without them, and the keys that were removed. The example's addresses are common in real
+    networks. They count only beside its hash or fingerprint.
     """
     kept = deepcopy(dict(values))
     ignored: list[str] = []
 
     def section(name: str) -> dict[str, Any]:
+        """Return a section of the copy, or an empty mapping if it is missing or not a mapping."""
         found = kept.get(name)
         return found if isinstance(found, dict) else {}
 
     def ignore(name: str, *keys: str) -> None:
+        """Remove these keys from a section, and record those that had a value."""
         ignored.extend(f"{name}.{key}" for key in keys if section(name).pop(key, None) is not None)
 
     has_hash = has_example(section("credentials").get("root_password_hash"))

@@ -25,25 +25,31 @@ LONGEST_DEADLINE = 7 * 24 * 3600
 
 
 def on_or_off(value: object) -> bool:
+    """Return the value if it is a boolean. Otherwise raise `Invalid`."""
     if not isinstance(value, bool):
         raise Invalid("must be on or off")
     return value
 
 
 def port(value: object) -> int:
+    """Return the value if it is a port number from 1 to 65535. Otherwise raise `Invalid`."""
     if isinstance(value, bool) or not isinstance(value, int) or not 0 < value < 65536:
         raise Invalid("must be a port number from 1 to 65535")
     return value
 
 
 def guest_id(value: object) -> int:
+    """Return the value if it is a valid guest ID, or 0 for none. Otherwise raise `Invalid`."""
     if isinstance(value, bool) or not isinstance(value, int) or not (value == 0 or 100 <= value < 10**9):
         raise Invalid("must be the ID of a guest, such as 100, or 0 for none")
     return value
 
 
 def web_url(url: str) -> str:
-    """An http or https URL, without a trailing slash, query, fragment or password."""
+    """Validate an http or https URL without query, fragment or password.
+
+    Returns it without a trailing slash.
+    """
     match = WEB_URL.fullmatch(url)
     if not match or int(match["port"] or 80) > 65535 or not is_destination(match["host"]):
         raise Invalid(f"{url[:80]!r} is not an http or https URL like http://192.168.1.100:8080")
@@ -51,7 +57,10 @@ def web_url(url: str) -> str:
 
 
 def webhook_url(text: str) -> Secret:
-    """The error does not show it, because it may contain a token."""
+    """Validate an http or https URL without user name or fragment, and return it as a secret.
+
+    The error does not show the URL, because it may contain a token.
+    """
     url = urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or url.username or url.fragment:
         raise Invalid("must be an http or https URL without a user name")
@@ -71,7 +80,10 @@ def is_destination(host: str) -> bool:
 
 
 def is_resolvable(host: str) -> bool:
-    """Whether DNS allows the name: at most 253 characters, and 1 to 63 between two dots."""
+    """Whether DNS allows the name: at most 253 characters, and 1 to 63 between two dots.
+
+    It is not looked up.
+    """
     try:
         return len(host.encode("idna").removesuffix(b".")) <= 253
     except UnicodeError:
@@ -79,6 +91,7 @@ def is_resolvable(host: str) -> bool:
 
 
 def public_url(text: str) -> str:
+    """Validate an http or https URL that has no path, and return it without a trailing slash."""
     url = web_url(text)
     if urlsplit(url).path:
         raise Invalid("must be a URL without a path: provd serves at the root")
@@ -86,6 +99,7 @@ def public_url(text: str) -> str:
 
 
 def listen_address(address: str) -> str:
+    """Validate an IP address with a port, like `0.0.0.0:8080` or `[::]:8080`."""
     match = re.fullmatch(r"(?:\[([0-9A-Fa-f:.]+)\]|([0-9.]+)):([0-9]{1,5})", address)
     try:
         good = match and ip_address(match[1] or match[2]).version == (6 if match[1] else 4)
@@ -97,6 +111,7 @@ def listen_address(address: str) -> str:
 
 
 def host_header(text: str) -> str:
+    """Validate a host name with an optional port, as in a `Host:` header, and return it in lower case."""
     name = text.lower()
     if not re.fullmatch(r"(\[[0-9a-f:.]+\]|[a-z0-9._-]{1,253})(:[0-9]{1,5})?", name):
         raise Invalid(f"{name[:80]!r} is not a host name with or without a port")
@@ -104,6 +119,7 @@ def host_header(text: str) -> str:
 
 
 def subnet(cidr: str) -> IPv4Network:
+    """Parse an IPv4 network that is written exactly as network address and prefix length."""
     try:
         network = IPv4Network(cidr, strict=False)
     except ValueError as exc:
@@ -114,6 +130,7 @@ def subnet(cidr: str) -> IPv4Network:
 
 
 def machine_address(text: str) -> IPAddress:
+    """Parse the IP address of one machine. Unspecified, multicast and scoped addresses raise `Invalid`."""
     try:
         ip = ip_address(text)
     except ValueError as exc:
@@ -124,7 +141,10 @@ def machine_address(text: str) -> IPAddress:
 
 
 def fingerprint(text: str) -> str:
-    """SHA-256 of a certificate: 32 upper-case pairs with colons. Also reads it as openssl prints it."""
+    """Normalize a certificate's SHA-256 fingerprint to 32 upper-case pairs with colons.
+
+    It also reads the form that openssl prints. Raises `Invalid`.
+    """
     digits = re.sub(r"^SHA(2?-)?256( FINGERPRINT)? ?[=:] ?", "", text.strip().upper())
     pairs = digits.split(":") if ":" in digits else re.findall("..?", digits.replace(" ", ""))
     if len(pairs) != 32 or not all(re.fullmatch("[0-9A-F]{2}", pair) for pair in pairs):
@@ -135,26 +155,31 @@ def fingerprint(text: str) -> str:
 
 
 def interface_name(name: str) -> str:
-    """An interface of this machine, also a bridge or a VLAN (`dev_valid_name` in Linux's net/core/dev.c)."""
+    """Validate the name of a network interface, also a bridge or a VLAN.
+
+    The rules are those of `dev_valid_name` in Linux's net/core/dev.c.
+    """
     if not re.fullmatch(r"[^\s/:]{1,15}", name) or name in (".", ".."):
         raise Invalid(f"{name[:80]!r} is not the name of a network interface, like eno1 or br0")
     return name
 
 
 def user_name(name: str) -> str:
+    """Validate the name of a Unix user: lower-case letters, digits, `_` and `-`, at most 32 characters."""
     if not re.fullmatch(r"[a-z_][a-z0-9_-]{0,31}", name):
         raise Invalid(f"{name[:80]!r} is not a user name")
     return name
 
 
 def inventory_id(value: object) -> str:
+    """Validate an ID of the inventory service, which must be printable text."""
     if not isinstance(value, str) or not value.isprintable():
         raise Invalid("must be the inventory's id: text or a whole number")
     return value
 
 
 def duration(value: object) -> float:
-    """`90s`, `30 min`, `1h30m` or a number of seconds, as seconds."""
+    """Parse `90s`, `30 min`, `1h30m` or a plain number into seconds, above zero and at most a week."""
     match = DURATION.fullmatch(re.sub(r"^[0-9.]+$", r"\g<0>s", str(value).strip().lower()))
     seconds = sum(float(match[unit] or 0) * size for unit, size in UNITS.items()) if match else 0
     if not 0 < seconds <= LONGEST_DEADLINE:
@@ -163,7 +188,7 @@ def duration(value: object) -> float:
 
 
 def size(value: object) -> int:
-    """`500MiB`, `4 GiB` or 0, as bytes."""
+    """Parse `500MiB`, `4 GiB` or 0 into bytes."""
     match = re.fullmatch(r"0|([0-9]{1,6}) ?([MG])iB", str(value).strip())
     if match is None:
         raise Invalid("must be a size like 500MiB or 4GiB, or 0")
@@ -171,6 +196,7 @@ def size(value: object) -> int:
 
 
 def show_duration(seconds: float) -> str:
+    """Format seconds in the largest of the units h, m and s that divides them, like `90m`."""
     unit = next(unit for unit in ("h", "m", "s") if seconds % UNITS[unit] == 0 or unit == "s")
     return f"{seconds / UNITS[unit]:g}{unit}"
 

@@ -6,6 +6,7 @@ from provd.domain.checks import Check, impossible
 
 
 def unconfirmed_network(name: str) -> Check:
+    """Return the blocking check which says that PXE boot is off until an admin confirms the network."""
     check = impossible(
         name,
         "Network boot is off until an administrator confirms the network.",
@@ -15,6 +16,7 @@ def unconfirmed_network(name: str) -> Check:
 
 
 def no_root_password(name: str) -> Check:
+    """Return the blocking check which says that no root password is set for new hosts."""
     check = impossible(
         name,
         "No root password is set for new hosts.",

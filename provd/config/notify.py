@@ -27,13 +27,16 @@ class NotifyTarget:
     events: tuple[Topic, ...] = tuple(Topic)
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the key and reason for options that conflict: a webhook with a URL, or a secret without a
+        webhook.
+        """
         if self.webhook is not None and (self.url or self.url_file):
             yield ("webhook",), "and url cannot be combined: use two targets"
         if self.webhook is None and (self.secret or self.secret_file):
             yield ("secret",), "is only for a webhook"
 
     def relative_to(self, directory: Path) -> "NotifyTarget":
-        """With absolute paths."""
+        """Return a copy in which the paths of the URL and secret files are resolved against `directory`."""
         return evolve(
             self,
             url_file=self.url_file and directory / self.url_file,
@@ -43,5 +46,7 @@ class NotifyTarget:
 
 @frozen(kw_only=True)
 class HeartbeatSection:
+    """The section `heartbeat`: a URL by which an outside monitor sees that provd works."""
+
     url: Annotated[Secret, webhook_url] | None = None
     """provd calls it while it can work. It contains a token."""

@@ -60,6 +60,8 @@ DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 
 @frozen(kw_only=True)
 class ServerSection:
+    """The section `server`: where provd listens, and under which names it is reached."""
+
     public_url: PublicUrl
     listen: ListenAddress = "0.0.0.0:8080"
     auth: Annotated[bool, on_or_off] = True
@@ -79,7 +81,7 @@ class ServerSection:
 
     @property
     def host_headers(self) -> frozenset[str]:
-        """The accepted values of `Host:`, in lower case. Others are DNS rebinding.
+        """Return the accepted values of `Host:`, in lower case. Others are DNS rebinding.
 
         A name without a port in `allowed_hosts` is also accepted with the ports of `listen` and `public_url`.
         """
@@ -116,6 +118,7 @@ class HttpsSection:
         return bool(self.url) and self.certificate_file is None and not behind_proxy
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the key and reason for each HTTPS setting that is invalid, incomplete or has no effect."""
         if self.url and not self.url.startswith("https://"):
             yield ("url",), "must begin with https://"
         if not self.enabled and self != HttpsSection(enabled=False):
@@ -129,7 +132,7 @@ class HttpsSection:
 
 
 class Unknown(StrEnum):
-    """How provd answers the network boot request of an unregistered machine."""
+    """How provd answers the PXE boot request of an unregistered machine."""
 
     IGNORE = "ignore"
     """No answer, and no record."""
@@ -141,6 +144,8 @@ class Unknown(StrEnum):
 
 @frozen(kw_only=True)
 class PxeSection:
+    """The section `pxe`: whether and on which network provd answers PXE boot requests."""
+
     enabled: bool = True
     interface: Annotated[str, interface_name] | None = None
     subnet: Subnet | None = None
@@ -152,12 +157,13 @@ class PxeSection:
 
     @property
     def lan(self) -> tuple[str, IPv4Network]:
-        """Interface and subnet. Only valid if `enabled` is true."""
+        """Return the interface and subnet for PXE boot. Only valid if `enabled` is true."""
         assert self.interface is not None, "validation_errors() reported it"
         assert self.subnet is not None, "validation_errors() reported it"
         return self.interface, self.subnet
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the key and reason if PXE boot is enabled without an interface or a subnet."""
         for name in ("interface", "subnet"):
             if self.enabled and getattr(self, name) is None:
                 yield (name,), "is missing; set pxe.enabled: false to run without network boot"
@@ -165,18 +171,22 @@ class PxeSection:
 
 @frozen(kw_only=True)
 class ProxmoxSection:
+    """The section `proxmox`: the cluster, how its nodes are treated, and where installers come from."""
+
     existing_node: Annotated[IPAddress, machine_address] | None = None
-    """None: there is no cluster, and hosts stay standalone."""
+    """The address of a node of the cluster. None: there is no cluster, and hosts stay standalone."""
     join_fingerprint: Annotated[str, fingerprint] = ""
     """SHA-256 of the API certificate: 32 upper-case pairs with colons."""
     drain: bool = False
-    """Put a member into HA maintenance before its rebuild, unless the rebuild sets it."""
+    """Put a node into HA maintenance before its rebuild, unless the rebuild sets it."""
     sign_in: bool = True
     """The accounts of the cluster can sign in to provd."""
     snapshots: bool = True
-    """Take a snapshot of each member daily and after each operation."""
+    """Make a configuration backup of each node daily and after each operation."""
     archive_limit: Size = 4 << 30
-    """For the files that a rebuild archives because it does not restore them. 0: it archives none."""
+    """The size limit for the files that a rebuild archives because it does not restore them. 0: it archives
+    none.
+    """
     own_guest: Annotated[int, guest_id] | None = None
     """The guest in which provd runs; 0 for none. None: provd finds it by its MAC address."""
     installer_url: WebUrl = ""
@@ -186,6 +196,7 @@ class ProxmoxSection:
     """A web directory with the ISOs and their SHA256SUMS. Empty: the one of Proxmox."""
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the key and reason if only one of `existing_node` and `join_fingerprint` is set."""
         if self.existing_node is not None and not self.join_fingerprint:
             yield ("join_fingerprint",), "is missing: provd needs it to verify the cluster's certificate"
         if self.existing_node is None and self.join_fingerprint:
@@ -194,8 +205,10 @@ class ProxmoxSection:
 
 @frozen(kw_only=True)
 class CredentialsSection:
+    """The section `credentials`: root's access to new hosts, and the files with provd's secrets."""
+
     root_password_hash: Annotated[Secret, install_plan.parse_root_password_hash] | None = None
-    """None: rebuilds are blocked."""
+    """The hash of the root password of new hosts. None: rebuilds are blocked."""
     cluster_password_file: Path | None = None
     cluster_token_file: Path | None = None
     """A read-only API token, USER@REALM!ID=SECRET, with Sys.Audit and VM.Audit on /."""
@@ -207,8 +220,10 @@ class CredentialsSection:
 
 @frozen(kw_only=True)
 class InfrastructureSection:
+    """The section `infrastructure`: the external inventory service."""
+
     base_url: WebUrl = ""
-    """Empty: there is no inventory service."""
+    """The URL of the inventory service. Empty: there is none."""
     server_type_map: Mapping[str, Annotated[str, inventory_id]] = MappingProxyType({})
 
 
@@ -227,7 +242,10 @@ class InstallSection:
 
 @define(kw_only=True)
 class SshSection:
-    """`Settings` changes the port when provd finds another one. Keep no copy of it."""
+    """The section `ssh`: the user and port for the nodes.
+
+    `Settings` changes the port when provd finds another one. Keep no copy of it.
+    """
 
     user: Annotated[str, user_name] = "root"
     port: Port = 22
@@ -235,7 +253,7 @@ class SshSection:
 
 @frozen(kw_only=True)
 class PathsSection:
-    """Relative paths in the file are relative to the file; here they are resolved."""
+    """The section `paths`. Relative paths in the file are relative to the file; here they are resolved."""
 
     state_dir: Path = Path("/var/lib/provd")
     server_types: Path = Path("server-types.yaml")
@@ -250,6 +268,7 @@ class PathsSection:
 
     @property
     def archives(self) -> Path:
+        """Return the path of the database with the archived files of hosts."""
         return self.state_dir / "archives.db"
 
 
@@ -264,8 +283,11 @@ class NewMachines(StrEnum):
 
 @define(kw_only=True)
 class Config:
-    """`Settings` replaces `install`, `credentials`, `identity`, `notify` and `heartbeat` while the daemon
-    runs. Read them when they are needed, and keep no copy."""
+    """The whole configuration of provd, with a field for each section of provisioning.yaml.
+
+    `Settings` replaces `install`, `credentials`, `identity`, `notify` and `heartbeat` while the daemon runs.
+    Read them when they are needed, and keep no copy.
+    """
 
     server: ServerSection
     https: HttpsSection = field(factory=HttpsSection)
@@ -287,14 +309,15 @@ class Config:
     stored: Annotated[Mapping[str, object], NOT_A_KEY] = field(factory=dict, eq=False, repr=False)
     """The stored settings that it was built from."""
     network_confirmed: Annotated[bool, NOT_A_KEY] = True
-    """False: nobody has decided about network boot yet, so it is off."""
+    """Whether somebody has decided about PXE boot. Until then it is off."""
 
     @property
     def dashboard_url(self) -> str:
-        """Where people reach provd."""
+        """Return the URL at which people reach provd: the HTTPS URL if there is one, else the public URL."""
         return self.https.url or self.server.public_url
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the errors of the section `pxe`, also if the file does not have that section."""
         # The default of a missing section is not checked otherwise.
         yield from ((("pxe", *inner), reason) for inner, reason in self.pxe.validation_errors())
 
@@ -342,7 +365,10 @@ def resolve(config: Config, document: Document, environ: Mapping[str, str]) -> C
 
 
 def https_url(server: ServerSection, https: HttpsSection) -> str:
-    """The default URL for people. Empty: `server.public_url` is sufficient, or HTTPS may not work there."""
+    """Return the default HTTPS URL for people, from the public URL's host and the port that serves HTTPS.
+
+    It is empty if HTTPS is off, if `server.public_url` is sufficient, or if HTTPS may not work there.
+    """
     if not https.enabled:
         return ""
     if https.listen:
@@ -357,6 +383,7 @@ def https_url(server: ServerSection, https: HttpsSection) -> str:
 
 
 def is_loopback(host: str) -> bool:
+    """Whether the text is a loopback IP address. Host names, also `localhost`, are not."""
     try:
         return ip_address(host).is_loopback
     except ValueError:
@@ -364,7 +391,7 @@ def is_loopback(host: str) -> bool:
 
 
 def url_of(scheme: str, server: ServerSection, listen: str) -> str:
-    """The public URL's host and the port of `listen`."""
+    """Return a URL with this scheme, the host of the public URL, and the port of `listen`."""
     host = urlsplit(server.public_url).hostname or ""
     shown = f"[{host}]" if ":" in host else host
     return f"{scheme}://{shown}:{listen.rpartition(':')[2]}"
@@ -373,11 +400,11 @@ def url_of(scheme: str, server: ServerSection, listen: str) -> str:
 def read_credential(
     file: Path | None, name: str, credentials_dir: Path | None, *, lines: bool = False
 ) -> Secret | None:
-    """The secret in `file`, else systemd's credential of that name, else None.
+    """Return the secret in `file`, else systemd's credential of that name, else None.
 
-    Blank lines and trailing tabs are removed. Spaces stay, because a password can end with one.
-    Raises `ConfigError` for a file that is missing, unreadable, empty, or has several lines without `lines`,
-    and for `file` if others than its owner can access it.
+    Blank lines and trailing tabs are removed. Spaces stay, because a password can end with one. Raises
+    `ConfigError` for a file that is missing, unreadable, empty, or has several lines without `lines`, and for
+    `file` if others than its owner can access it.
     """
     explicit = file is not None
     if file is None:
@@ -399,7 +426,7 @@ def read_credential(
 
 
 def describe(config: Config) -> str:
-    """The effective configuration as YAML, secrets as ***."""
+    """Return the effective configuration as YAML, with secrets as ***."""
     sections: dict[str, Any] = {
         name: attrs.asdict(section, value_serializer=show_value)
         for name, section in attrs.asdict(config, recurse=False).items()
@@ -418,6 +445,10 @@ def describe(config: Config) -> str:
 
 
 def show_value(_: object, __: object, value: object) -> object:
+    """Convert a configuration value to a plain one for YAML, and mask secrets.
+
+    It is a serializer for attrs.
+    """
     match value:
         case Secret():
             return "***"

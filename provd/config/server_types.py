@@ -40,17 +40,18 @@ from provd.domain.text.secrets import Secret
 from provd.system.small_files import is_missing
 
 CHECK_SECONDS = 0.5
-"""Polling is cheaper than a package and a thread for inotify."""
+"""How often the file is checked for changes. Polling is cheaper than a package and a thread for inotify."""
 
 
 def parse_type_key(text: str) -> str:
+    """Validate the key of a server type: up to 63 letters, digits and `. _ -`. Raises `Invalid`."""
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,62}", text):
         raise Invalid(f"{text[:80]!r} is not a key for a server type: letters, digits and . _ -")
     return text
 
 
 def parse_hostname_prefix(text: str) -> str:
-    """`gpu-` gives the host names gpu-1, gpu-2 and so on."""
+    """Validate the prefix of generated host names: `gpu-` gives gpu-1, gpu-2 and so on. Raises `Invalid`."""
     try:
         return parse_hostname(f"{text}1000").removesuffix("1000")
     except Invalid as exc:
@@ -61,8 +62,8 @@ def parse_hostname_prefix(text: str) -> str:
 class ServerType:
     """One kind of machine. None and empty: use the default in `install` of provisioning.yaml.
 
-    `installer/plan.py` combines these settings with those of the host, and `installer/answer.py` writes the
-    answer file.
+    `baremetal/installer/plan.py` combines these settings with those of the host, and `answer.py` beside it
+    writes the answer file.
     """
 
     key: Annotated[str, NOT_A_KEY] = ""
@@ -100,7 +101,10 @@ class ServerType:
     """How provd switches these machines on and off. It tries the drivers in this order."""
 
     def validation_errors(self) -> Iterator[Problem]:
-        """`check_plan` checks the number of disks, because a host can override them."""
+        """Yield the key and reason for each conflict in disks, file system, installer arguments or profile.
+
+        `check_plan` checks the number of disks, because a host can override them.
+        """
         if self.disks and self.boot_disk not in self.disks:
             yield ("disks",), f"must include the boot disk {self.boot_disk}"
         if any(argument.startswith("initrd=") for argument in self.installer_arguments):
@@ -117,7 +121,10 @@ class ServerType:
 TEST_TYPE = ServerType(
     key=TEST_MACHINE, display_name=Prose("Test machine"), boot_disk="/dev/sda", hostname_prefix="test"
 )
-"""It has nothing of a real type, whose power drivers, addresses and profile belong to real machines."""
+"""The server type of the machine of a test installation.
+
+It has nothing of a real type, whose power drivers, addresses and profile belong to real machines.
+"""
 
 
 @frozen
@@ -127,7 +134,10 @@ class TypesByKey:
 
 @frozen
 class ServerTypesFile(TypesByKey):
+    """The content of server-types.yaml."""
+
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield an error for each power driver whose password is written in the file itself."""
         for key, server_type in self.server_types.items():
             for number, driver in enumerate(server_type.power):
                 if driver.password is not None:
@@ -136,16 +146,20 @@ class ServerTypesFile(TypesByKey):
 
 
 def parse_server_types(values: Mapping[str, object]) -> Mapping[str, ServerType]:
-    """Stored server types. Raises `InputErrors`.
+    """Parse the server types that are stored in the database, by key. Raises `InputErrors`.
 
     Each power driver gets a password, if only an empty one, so that none uses a systemd credential.
     """
     types = input_parser.parse(TypesByKey, typed({"server_types": values}, TypesByKey), PARSER).server_types
     return {
         key: evolve(
-            one, key=key, power=tuple(evolve(it, password=it.password or Secret("")) for it in one.power)
+            server_type,
+            key=key,
+            power=tuple(
+                evolve(driver, password=driver.password or Secret("")) for driver in server_type.power
+            ),
         )
-        for key, one in types.items()
+        for key, server_type in types.items()
     }
 
 
@@ -156,7 +170,7 @@ def load_server_types(path: Path) -> Mapping[str, ServerType]:
 
 
 def without_examples(server_type: ServerType) -> ServerType:
-    """Without the SSH key of the example, and without the example's addresses beside that key."""
+    """Return the type without the example's SSH key, and without the example's addresses beside that key."""
     keys, pool = server_type.profile.ssh_keys or (), server_type.addresses
     if not examples.has_example(keys):
         return server_type
@@ -172,7 +186,7 @@ class ServerTypes:
     """The active server types, and what is wrong with the file if it is invalid."""
 
     def __init__(self, path: Path, *, optional: bool = False) -> None:
-        """Raises `ConfigError` if the file is invalid at the start. An `optional` one can be missing."""
+        """Load the file. Raises `ConfigError` if it is invalid. An `optional` file can be missing."""
         self.path = path
         self.from_file: Mapping[str, ServerType] = {}
         self.current: Mapping[str, ServerType] = {}
@@ -185,39 +199,52 @@ class ServerTypes:
         self._load()
 
     def use_stored(self, stored: Mapping[str, ServerType]) -> None:
+        """Set the server types from the database, and merge them into `current`.
+
+        The file wins for the same key.
+        """
         self._stored = stored
-        others = {key: one for key, one in stored.items() if key not in self.from_file}
+        others = {key: server_type for key, server_type in stored.items() if key not in self.from_file}
         self.current = MappingProxyType({**self.from_file, **others})
 
     def _load(self) -> None:
+        """Read the file, drop the example's values, and update the active types. Raises `ConfigError`.
+
+        An optional file that is missing is skipped, unless types were loaded from it before.
+        """
         self._loaded = self._version()
         # A file that disappears is a problem, and its types stay.
         if self.from_file or not self._optional or not is_missing(self.path):
             written = load_server_types(self.path)
-            self.from_file = {key: without_examples(one) for key, one in written.items()}
+            self.from_file = {key: without_examples(server_type) for key, server_type in written.items()}
             self.ignored = [
                 f"{key}.{name}"
-                for key, one in written.items()
+                for key, server_type in written.items()
                 for name in ("profile.ssh_keys", "addresses")
-                if attrgetter(name)(one) != attrgetter(name)(self.from_file[key])
+                if attrgetter(name)(server_type) != attrgetter(name)(self.from_file[key])
             ]
             self.use_stored(self._stored)
 
     def of(self, host: Host) -> ServerType | None:
-        """None: it was removed from the file."""
+        """Return the server type of a host, or None if that type has been removed."""
         return TEST_TYPE if host.is_test else self.current.get(host.server_type)
 
     def product_of(self, host: Host) -> Product:
-        """What a rebuild of the host installs."""
+        """Return the product that a rebuild of the host installs: its own, its type's, or else Proxmox VE."""
         server_type = self.of(host)
         return host.options.product or (server_type.product if server_type is not None else Product.PVE)
 
     def installer_arguments(self, host: Host) -> tuple[str, ...]:
+        """Return the installer's kernel arguments from the host's server type, or none if the type is
+        unknown.
+        """
         server_type = self.of(host)
         return server_type.installer_arguments if server_type is not None else ()
 
     def is_standalone(self, host: Host) -> bool:
-        """It does not join a cluster, and is ready after the installation."""
+        """Whether the host joins no cluster, by its options or its product, and is ready after the
+        installation.
+        """
         return host.options.cluster is Membership.NONE or self.product_of(host) is not Product.PVE
 
     def reload(self) -> bool:
@@ -254,7 +281,10 @@ class ServerTypes:
             await trio.sleep(CHECK_SECONDS)
 
     def _version(self) -> tuple[int, int, int] | None:
-        """Another value after each change, also if an editor replaced the file. None: it is missing."""
+        """Return the file's inode, size and modification time, or None if it is missing.
+
+        The value differs after each change, also if an editor replaced the file.
+        """
         try:
             file = self.path.stat()
         except OSError:

@@ -25,7 +25,7 @@ ADVICE = {
     "mapping values are not allowed": "check the indentation, and put a space after each key's colon",
     "cannot start any token": "remove it, or put the text in quotes",
 }
-"""By words in PyYAML's error."""
+"""Advice to add to a syntax error, by words in PyYAML's message."""
 
 
 @frozen
@@ -37,6 +37,7 @@ class Problem:
     reason: str
 
     def show(self, source: Path) -> str:
+        """Format the problem as `file:line: key: reason`."""
         key = f"{show_path(self.path)}: " if self.path else ""
         return f"{source}:{self.line}: {key}{self.reason}"
 
@@ -45,7 +46,10 @@ class Document:
     """The values of a YAML file, and the line of every key. Invalid files raise `ConfigError`."""
 
     def __init__(self, source: Path, file: IO[bytes] | None = None, limit: int = LARGEST_FILE) -> None:
-        """`file` is `source`, if it is open already. `limit` is in bytes."""
+        """Read and parse the file `source`, or `file` if it is open already.
+
+        `limit` is its largest size in bytes.
+        """
         self.source = source
         self.limit = limit
         self.problems: list[Problem] = []
@@ -63,22 +67,31 @@ class Document:
         }
 
     def broken(self, line: int, reason: str) -> ConfigError:
-        """The error for a file that cannot be parsed further."""
+        """Return the error for a file that cannot be parsed beyond this line."""
         return ConfigError(Problem(line, (), reason).show(self.source))
 
     def read(self, file: IO[bytes] | None) -> bytes:
+        """Return the bytes of `file`, or else of the source path.
+
+        Raises `ConfigError` if unreadable or too large.
+        """
         try:
             return read_file(self.source, self.limit) if file is None else read_at_most(file, self.limit)
         except (OSError, ValueError) as exc:
             raise ConfigError(f"{self.source}: cannot be read: {why(exc)}") from exc
 
     def decode(self, data: bytes) -> str:
+        """Decode the file's bytes to text. Raises `ConfigError` with the line of the first invalid byte."""
         try:
             return decode_text(data)
         except UnicodeDecodeError as exc:
             raise self.broken(1 + data.count(b"\n", 0, exc.start), "is not UTF-8 text") from exc
 
     def compose(self, text: str) -> yaml.Node | None:
+        """Parse the text into a tree of YAML nodes.
+
+        A syntax error raises `ConfigError` with its line and advice.
+        """
         try:
             return yaml_syntax.compose(text, self.limit)
         except yaml.MarkedYAMLError as exc:
@@ -97,6 +110,10 @@ class Document:
             raise self.broken(1, "is not YAML") from exc
 
     def mapping(self, node: yaml.MappingNode, path: KeyPath) -> dict[str, object]:
+        """Convert a YAML mapping to a dict, and record the line of each key.
+
+        Duplicate keys and keys that are not text are skipped, and added to `problems`.
+        """
         values: dict[str, object] = {}
         for key_node, value_node in node.value:
             line = key_node.start_mark.line + 1
@@ -114,6 +131,10 @@ class Document:
         return values
 
     def value(self, node: yaml.Node, path: KeyPath) -> object:
+        """Convert a YAML node to a dict, a list, text or None, and record the lines of what it contains.
+
+        Scalars stay text. Those without quotes become `Unquoted`.
+        """
         if len(path) > yaml_syntax.DEEPEST_NESTING:  # Aliases can add levels.
             raise self.broken(self.line(path), "is nested too deep")
         if isinstance(node, yaml.MappingNode):
@@ -136,13 +157,16 @@ class Document:
         return text.rstrip("\n") if node.style in (">", "|") else text
 
     def line(self, path: KeyPath) -> int:
-        """The line of the key, or of the nearest enclosing key in the file."""
+        """Return the line of the key, or of the nearest enclosing key in the file."""
         while path not in self.lines:
             path = path[:-1]
         return self.lines[path]
 
     def parse(self, kind: type[T]) -> T:
-        """Raise one `ConfigError` with a line for every problem."""
+        """Return the values as an instance of `kind`.
+
+        Raises one `ConfigError` with a line for every problem.
+        """
         try:
             result = input_parser.parse(kind, typed(self.values, kind), PARSER)
         except InputErrors as exc:
@@ -152,18 +176,25 @@ class Document:
         return result
 
     def as_json(self, kind: type[object]) -> object:
-        """The values for an endpoint that parses them as `kind`."""
+        """Return the values as JSON for an endpoint that parses them as `kind`.
+
+        Raises `ConfigError` for problems of the file itself, such as duplicate keys.
+        """
         if self.problems:
             raise ConfigError(self.explain())
         return typed(self.values, kind)
 
     def locate(self, path: KeyPath, reason: str, kind: type | None) -> Problem:
+        """Return an error in a value as a `Problem` with its line.
+
+        An unknown top-level key that has an anchor gets the advice to begin its name with `x-`.
+        """
         if path in self.anchored and kind and path[0] not in map(input_parser.key_of, fields(kind)):
             reason += f". If it only holds an anchor, begin its name with {EXTENSION}"
         return Problem(self.line(path), path, reason)
 
     def explain(self, errors: Iterable[tuple[KeyPath, str]] = (), kind: type | None = None) -> str:
-        """The problems of the file and these errors in its values as a `kind`, each with its line."""
+        """Return the problems of the file, and these errors in its values as a `kind`, sorted by line."""
         problems = {*self.problems, *(self.locate(path, reason, kind) for path, reason in errors)}
         ordered = sorted(problems, key=lambda problem: (problem.line, str(problem.path)))
         return "\n".join(problem.show(self.source) for problem in ordered)

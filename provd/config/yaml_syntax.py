@@ -5,7 +5,10 @@ import re
 import yaml
 
 DEEPEST_NESTING = 8
-"""Levels. The deepest values are at the seventh, for example the bridge ports in a profile."""
+"""The most levels of nesting.
+
+The deepest values are at the seventh, such as the bridge ports in a profile.
+"""
 
 ODD_SPACE = re.compile("[\t\u00a0\u2000-\u200a\u202f\u3000]")
 """Tabs, and the spaces in text that was copied from a web page. PyYAML knows neither."""
@@ -15,7 +18,10 @@ Pairs = list[tuple[yaml.Node, yaml.Node]]
 
 
 def compose(text: str, limit: int) -> yaml.Node | None:
-    """`limit` is the largest size with all aliases written out. Raises `yaml.YAMLError`."""
+    """Parse YAML text into a tree of nodes, or None if it is empty. Raises `yaml.YAMLError`.
+
+    `limit` is the largest size with all aliases written out.
+    """
     loader = LimitedLoader(with_plain_spaces(text), limit)
     try:
         return loader.get_single_node()
@@ -24,11 +30,16 @@ def compose(text: str, limit: int) -> yaml.Node | None:
 
 
 def refusal(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
+    """Return a YAML error with this reason at the position `mark`."""
     return yaml.MarkedYAMLError(problem=reason, problem_mark=mark)
 
 
 def with_plain_spaces(text: str) -> str:
-    """Replace odd spaces between values. Those inside a value stay, because it may be a password."""
+    """Replace tabs and Unicode spaces between YAML values with plain spaces.
+
+    Those inside a value stay, because it may be a password. Raises a YAML error for a tab as indentation or
+    in an unquoted value.
+    """
     spaced = ODD_SPACE.sub(" ", text)
     if spaced == text:
         return text
@@ -52,9 +63,10 @@ def with_plain_spaces(text: str) -> str:
 
 
 class LimitedLoader(yaml.SafeLoader):
-    """Resolves `<<`. Refuses tags, deep nesting, and aliases that make a small file huge.
+    """A YAML loader that resolves `<<`, and refuses tags, deep nesting, and aliases that make a small file
+    huge.
 
-    libyaml's loader recurses in C, and deep nesting crashes it.
+    It does not use libyaml's loader, which recurses in C, so that deep nesting crashes it.
     """
 
     def __init__(self, text: str, limit: int) -> None:
@@ -62,11 +74,15 @@ class LimitedLoader(yaml.SafeLoader):
         self.limit = limit
         self.depth = 0
         self.size = 0
-        """Of the values so far and their separators, with aliases written out."""
+        """The size of the values so far and their separators, with aliases written out."""
         self.sizes: dict[str, int] = {}
-        """By anchor, once its value is complete."""
+        """The size of each anchor's value, once that is complete."""
 
     def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+        """Build the next node as PyYAML does, but count its size and depth, and resolve `<<`.
+
+        Raises a YAML error for tags, deep nesting, and anchors that are reused or have no value.
+        """
         event = self.peek_event()  # type: ignore[no-untyped-call]
         if self.check_event(yaml.AliasEvent):
             self.count_alias(event.anchor, event.start_mark)
@@ -92,6 +108,10 @@ class LimitedLoader(yaml.SafeLoader):
         return node
 
     def count_alias(self, anchor: str, mark: yaml.Mark) -> None:
+        """Add the size of an alias's value to the total.
+
+        Raises a YAML error above the limit, or for an unknown anchor.
+        """
         if anchor not in self.sizes:
             raise refusal(
                 mark, "has an alias of no complete value above it. Text that begins with * must be in quotes"
@@ -102,7 +122,10 @@ class LimitedLoader(yaml.SafeLoader):
 
 
 def merged(pairs: Pairs) -> Pairs:
-    """A mapping's own keys win over those from `<<`, and earlier mappings there over later ones."""
+    """Return the pairs of a YAML mapping with its merge key `<<` resolved.
+
+    A mapping's own keys win over those from `<<`, and earlier mappings there over later ones.
+    """
     result = [(key, value) for key, value in pairs if key.tag != MERGE]
     merges = [(key, value) for key, value in pairs if key.tag == MERGE]
     if not merges:
@@ -119,4 +142,5 @@ def merged(pairs: Pairs) -> Pairs:
 
 
 def name_of(key: yaml.Node) -> str | None:
+    """Return the text of a mapping key, or None if the key is not a scalar."""
     return str(key.value) if isinstance(key, yaml.ScalarNode) else None

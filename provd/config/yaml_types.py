@@ -15,7 +15,7 @@ from provd.domain.text.input_parser import accepted_by, has_origin, is_list, key
 
 BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 NUMBER = re.compile(r"[-+]?(0|[1-9][0-9]{0,17})")
-"""Without leading zeros, which may mean an octal number."""
+"""A whole number without leading zeros, which may mean an octal number."""
 
 Kinds = tuple[Any, ...]
 
@@ -25,11 +25,17 @@ class Unquoted(str):
 
 
 def typed(value: object, kind: Any) -> object:
-    """The value as JSON would have it for `kind`. What does not fit stays text, for the parser to explain."""
+    """Convert YAML text values to the numbers and booleans that the type `kind` expects, as JSON has them.
+
+    What does not fit stays text, for the parser to explain.
+    """
     return convert(value, tuple(alternatives(kind)))
 
 
 def convert(value: object, kinds: Kinds) -> object:
+    """Convert text to an integer or boolean where one of the types `kinds` expects it, also in dicts and
+    lists.
+    """
     match value:
         case dict():
             fields, others = field_kinds(kinds), item_kinds(kinds)
@@ -46,15 +52,18 @@ def convert(value: object, kinds: Kinds) -> object:
 
 
 def means_boolean(word: str, kinds: Kinds) -> bool:
-    """Also for a section, as in `https: off`. Where any value is accepted, the quotes decide."""
+    """Whether a word such as `on` is to be read as a boolean for a field of these types.
+
+    That also holds for a section, as in `https: off`. Where any value is accepted, the quotes decide.
+    """
     return bool in kinds or any(map(attrs.has, kinds)) or (object in kinds and isinstance(word, Unquoted))
 
 
 def alternatives(kind: Any) -> Iterator[Any]:
-    """The types that `input_parser` accepts for `kind`, without unions and annotations."""
+    """Yield the types that `input_parser` accepts for `kind`, without unions and annotations."""
     if get_origin(kind) in (Union, UnionType):
-        for one in get_args(kind):
-            yield from alternatives(one)
+        for option in get_args(kind):
+            yield from alternatives(option)
     elif get_origin(kind) is Annotated:
         accepted = accepted_by(kind)
         yield from alternatives(accepted)
@@ -66,16 +75,17 @@ def alternatives(kind: Any) -> Iterator[Any]:
 
 @cache
 def field_kinds(kinds: Kinds) -> Mapping[str, Kinds]:
-    found: dict[str, Kinds] = {}
+    """Return the types that each key accepts, for all attrs classes among `kinds`."""
+    by_key: dict[str, Kinds] = {}
     for kind in filter(attrs.has, kinds):
         for field in attrs.fields(kind):
-            found[key_of(field)] = (*found.get(key_of(field), ()), *alternatives(field.type))
-    return found
+            by_key[key_of(field)] = (*by_key.get(key_of(field), ()), *alternatives(field.type))
+    return by_key
 
 
 @cache
 def item_kinds(kinds: Kinds) -> Kinds:
-    """Of the items of lists, and the values of mappings."""
+    """Return the types that the lists among `kinds` accept as items, and the mappings as values."""
     items = [get_args(kind)[0] for kind in kinds if is_list(kind)]
     items += [get_args(kind)[1] for kind in kinds if has_origin(Mapping)(kind)]
-    return tuple(one for item in items for one in alternatives(item))
+    return tuple(option for item in items for option in alternatives(item))

@@ -8,6 +8,11 @@ from provd.setup.machine import Machine, SetupFailed
 
 
 def main(action: str, root: str, dependencies: str) -> None:
+    """Install, roll back, remove or purge provd, as `action` says. A failure exits with its message.
+
+    `root` is a directory that stands in for `/`, or empty. With `dependencies` set to `yes`, an installation
+    also adds Debian packages, the man page and the completion.
+    """
     machine = Machine(Path(root) if root else None)
     try:
         if action == "install":

@@ -15,9 +15,10 @@ SOCKET = "/run/provd/provd.sock"
 
 
 def install(machine: Machine, *, start: bool = True, dependencies: bool = True) -> None:
-    """Make the provd of this process the service.
+    """Install the provd of this process as the systemd service, or update the service to it.
 
     An update restarts the service only if it runs or has failed. Otherwise it is enabled and started.
+    `dependencies` also installs Debian packages, the man page and the completion.
     """
     _begin(machine)
     versions, was_active = Versions(machine), machine.service_is("active")
@@ -54,6 +55,7 @@ def install(machine: Machine, *, start: bool = True, dependencies: bool = True) 
 
 
 def roll_back(machine: Machine) -> None:
+    """Activate the previous version in /opt/provd, and restart the service if it runs or has failed."""
     _begin(machine, package="install the previous package")
     versions = Versions(machine)
     if not versions.exists(versions.current - 1):
@@ -67,6 +69,10 @@ def roll_back(machine: Machine) -> None:
 
 
 def remove(machine: Machine, *, purge: bool) -> None:
+    """Stop the service and delete the program.
+
+    `purge` also deletes the configuration, the state and the user.
+    """
     _begin(machine, package=f"run `apt {'purge' if purge else 'remove'} provd`")
     Versions(machine).remove()
     if not purge:
@@ -79,7 +85,10 @@ def remove(machine: Machine, *, purge: bool) -> None:
 
 
 def _begin(machine: Machine, *, package: str = "") -> None:
-    """`package`: what to do instead if this is the Debian package."""
+    """Require root on a real machine, and set the umask for a setup action. Raises `SetupFailed`.
+
+    With `package`, the action is refused for the Debian package, and this text says what to do instead.
+    """
     if PACKAGED and package:
         raise SetupFailed(f"this provd is from the Debian package: {package}")
     if machine.is_real and os.geteuid() != 0:
@@ -88,10 +97,12 @@ def _begin(machine: Machine, *, package: str = "") -> None:
 
 
 def _restart(machine: Machine, advice: str = "") -> None:
+    """Restart the service if it runs or has failed. `advice` is added to the error if it does not start."""
     machine.start_service("restart" if machine.service_is("failed") else "try-restart", advice=advice)
 
 
 def _report(machine: Machine, *, is_update: bool, was_active: bool) -> None:
+    """Print the result of an installation or update. If it has started the service, print a sign-in link."""
     is_active = machine.service_is("active")
     if is_update and was_active == is_active:
         print("provd is up to date" + ("" if is_active else ". To start it: systemctl enable --now provd"))

@@ -11,11 +11,14 @@ STATE, CONFIGURATION = "/var/lib/provd", "/etc/provd"
 
 
 class SetupFailed(Exception):
-    """The message says what to do."""
+    """A setup action has failed. The message says what to do."""
 
 
 def run(*command: str | Path, check: bool = True, **environ: str) -> subprocess.CompletedProcess[str]:
-    """A missing program counts as failed. Raises `SetupFailed`."""
+    """Run a command with extra environment variables, and capture its output.
+
+    With `check`, a failure raises `SetupFailed`. A missing program counts as failed.
+    """
     # sbin is missing after a plain `su`.
     environ = {**os.environ, **environ, "PATH": f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"}
     try:
@@ -30,11 +33,12 @@ def run(*command: str | Path, check: bool = True, **environ: str) -> subprocess.
 
 
 def succeeds(*command: str | Path, **environ: str) -> bool:
+    """Run a command, and return whether its exit code is 0."""
     return run(*command, check=False, **environ).returncode == 0
 
 
 def bundled(path: str) -> str:
-    """A file of the repository. Installations have it beside this module."""
+    """Return the text of a file of the repository. Installations have it beside this module."""
     beside = Path(__file__).with_name(Path(path).name)
     return (beside if beside.exists() else Path(__file__).parents[2] / path).read_text()
 
@@ -43,6 +47,7 @@ def install_packages() -> list[str]:
     """Install the missing Debian packages. Returns those that apt could not install."""
 
     def missing() -> list[str]:
+        """Return the needed Debian packages that are not installed."""
         query = ("dpkg-query", "--show", "--showformat", "${db:Status-Status}")
         needed = re.findall(r"^[^#\s]+", bundled("deploy/debian/packages"), re.MULTILINE)
         return [name for name in needed if run(*query, name, check=False).stdout.strip() != "installed"]
@@ -59,17 +64,24 @@ def install_packages() -> list[str]:
 
 
 class Machine:
-    """This one, or the directory `root` for packaging and tests, which has no users and no systemd."""
+    """The target of the setup: this machine, or a directory `root` without users and systemd.
+
+    The directory is for packaging and tests.
+    """
 
     def __init__(self, root: Path | None = None) -> None:
         self.is_real = root is None
         self._root = root or Path("/")
 
     def path(self, absolute: str) -> Path:
+        """Return where an absolute path lies below the root of the target."""
         return self._root / absolute.removeprefix("/")
 
     def create_user_and_directories(self) -> None:
-        """So that commands work before the first start of the service. Changes no file in them."""
+        """Create the system user and group provd, and the configuration and state directories.
+
+        This lets commands work before the first start of the service. It changes no file in them.
+        """
         configuration = self.path(CONFIGURATION)
         configuration.mkdir(parents=True, exist_ok=True)
         configuration.chmod(0o750)
@@ -92,24 +104,34 @@ class Machine:
 
     @property
     def has_systemd(self) -> bool:
-        """Whether it runs."""
+        """Whether the target is this machine, and systemd runs on it."""
         return self.is_real and Path("/run/systemd/system").is_dir()
 
     def systemctl(self, *words: str) -> None:
+        """Run `systemctl` with these arguments, or do nothing without systemd. Raises `SetupFailed`."""
         if self.has_systemd:
             run("systemctl", *words)
 
     def service_is(self, state: str) -> bool:
-        """`state`: active or failed."""
+        """Whether provd's service is in `state`, which is `active` or `failed`.
+
+        It is false without systemd.
+        """
         return self.has_systemd and succeeds("systemctl", f"is-{state}", "--quiet", UNIT)
 
     def enable_service(self) -> None:
-        """Also works while an image of a machine is built."""
+        """Enable provd's service at boot.
+
+        This also works without a running systemd, while an image is built.
+        """
         if self.is_real and shutil.which("systemctl"):
             run("systemctl", "enable", UNIT)
 
     def start_service(self, verb: str, *, advice: str = "") -> None:
-        """`verb`: start, restart or try-restart. Raises `SetupFailed` with the reason that provd gave."""
+        """Run `systemctl` with `verb`, which is start, restart or try-restart, for provd's service.
+
+        It does nothing without systemd. Raises `SetupFailed` with the reason that provd gave, and `advice`.
+        """
         if self.has_systemd and not succeeds("systemctl", verb, UNIT):
             reason = run("systemctl", "show", "--property=StatusText", "--value", UNIT).stdout.strip()
             raise SetupFailed(f"provd does not start: {reason or 'see journalctl -u provd'}{advice}")

@@ -23,36 +23,46 @@ GENERATED = {
 }
 """Files, and the commands that print them."""
 HIDDEN = ("/home", "/root", "/tmp", "/var/tmp", "/run/user")  # noqa: S108
-"""From the service, by ProtectHome= and PrivateTmp=."""
+"""The directories that ProtectHome= and PrivateTmp= hide from the service."""
 
 
 class Versions:
+    """The numbered installations of provd in /opt/provd."""
+
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
         self._home = machine.path(HOME)
 
     @property
     def current(self) -> int:
-        """0: there is none."""
+        """Return the number of the active version, or 0 if there is none."""
         link = self._home / "current"
         return int(link.readlink().name) if link.is_symlink() else 0
 
     @property
     def running(self) -> int | None:
-        """The version of this process. None: pip has installed it elsewhere."""
+        """Return the number of the version that this process runs from, or None if pip has installed it
+        elsewhere.
+        """
         directory = Path(sys.prefix).resolve().parent
         is_version = directory.parent == self._home.resolve() and directory.name.isdecimal()
         return int(directory.name) if is_version else None
 
     @property
     def have_unit(self) -> bool:
+        """Whether setup has installed the systemd unit in /usr/local."""
         return self._machine.path(INSTALLED_UNIT).exists()
 
     def exists(self, number: int) -> bool:
+        """Whether the version with this number is installed."""
         return (self._home / str(number)).is_dir()
 
     def copy_running(self) -> int:
-        """Make a new version from this process's environment, which may be in somebody's home directory."""
+        """Copy this process's Python environment to a new version in /opt/provd, and return its number.
+
+        The environment may be in somebody's home directory. Raises `SetupFailed` if the copy would depend on
+        files that are hidden from the service.
+        """
         prefix, program = Path(sys.prefix).resolve(), Path(__file__).resolve().parents[1]
         is_virtual = sys.prefix != sys.base_prefix
         needed = [Path(sys.base_prefix).resolve()]
@@ -76,12 +86,19 @@ class Versions:
         return number
 
     def _versions_in(self, directory: str, names: list[str]) -> list[str]:
-        """For an environment that was created in /opt/provd itself."""
+        """Return the names that `copytree` must skip: the versions and `current`, if `directory` is
+        /opt/provd.
+
+        This is for an environment that was created in /opt/provd itself.
+        """
         is_home = Path(directory) == self._home.resolve()
         return [name for name in names if is_home and (name.isdecimal() or name == "current")]
 
     def complete(self, number: int, *, generate: bool) -> None:
-        """Add the unit of this process to its version, and with `generate` manual page and completion."""
+        """Write the systemd unit into a version's directory.
+
+        With `generate`, also install man page and completion.
+        """
         directory, unit = self._home / str(number), bundled(f"systemd/{UNIT}")
         if not (python := Path(sys.base_prefix).resolve()).is_relative_to("/usr") and self._machine.is_real:
             unit = unit.replace("\nExecPaths=", f'\nExecPaths="{python}" ')
@@ -91,7 +108,10 @@ class Versions:
             write(self._machine.path(path), printed)
 
     def activate(self, number: int) -> None:
-        """The service uses it from its next start on."""
+        """Point `current` at this version, and install the `provd` command and the version's systemd unit.
+
+        The service uses it from its next start on.
+        """
         new = self._home / "current.new"
         new.unlink(missing_ok=True)
         new.symlink_to(str(number))
@@ -101,13 +121,19 @@ class Versions:
         self._machine.systemctl("daemon-reload")
 
     def keep_only(self, *numbers: int) -> None:
-        """This also deletes version 0.1, which had no number, but never the environment of this process."""
+        """Delete all versions in /opt/provd except these.
+
+        This also deletes version 0.1, which had no number, but never the environment of this process.
+        """
         is_shared = self.running is None and Path(sys.prefix).resolve().is_relative_to(self._home.resolve())
         for path in self._home.iterdir():
             if path.name not in ("current", *map(str, numbers)) and (path.name.isdecimal() or not is_shared):
                 delete(path)
 
     def remove(self) -> None:
+        """Stop and disable the service, and delete all versions, the command, the unit, man page and
+        completion.
+        """
         if self.have_unit:
             self._machine.systemctl("disable", "--now", UNIT)
         for path in (HOME, COMMAND, INSTALLED_UNIT, *GENERATED):
@@ -116,6 +142,7 @@ class Versions:
 
 
 def write(path: Path, text: str, *, mode: int = 0o644) -> None:
+    """Write a text file atomically with this mode, and create its directory if necessary."""
     path.parent.mkdir(parents=True, exist_ok=True)
     new = path.with_name(f"{path.name}.new")
     new.write_text(text)
@@ -124,6 +151,7 @@ def write(path: Path, text: str, *, mode: int = 0o644) -> None:
 
 
 def delete(path: Path) -> None:
+    """Delete a file, a link or a directory tree, if it exists."""
     if path.is_dir() and not path.is_symlink():
         shutil.rmtree(path)
     else:

@@ -17,7 +17,10 @@ FILE_NAME = "https.pem"
 
 
 def own_certificate(state_dir: Path, host: str) -> Path:
-    """The file with provd's key and certificate for `host`. Created at the first use, or for another host."""
+    """Return the file with provd's key and self-signed certificate for `host`.
+
+    It is created at the first use, and again for another host. Raises `ConfigError`.
+    """
     path = state_dir / FILE_NAME
     try:
         if not path.exists() or _normalized(host) not in names(path):
@@ -32,18 +35,22 @@ def own_certificate(state_dir: Path, host: str) -> Path:
 
 
 def fingerprint(pem: bytes) -> str:
-    """SHA-256 as browsers show it, of the first certificate in a file."""
+    """Return the SHA-256 fingerprint of the first certificate in PEM data, as browsers show it."""
     text = pem.decode(errors="replace")
     end = text.index(ssl.PEM_FOOTER) + len(ssl.PEM_FOOTER)
     return sha256(ssl.PEM_cert_to_DER_cert(text[text.index(ssl.PEM_HEADER) : end])).digest().hex(":").upper()
 
 
 def expiry(path: Path) -> datetime:
+    """Return when the first certificate in a file expires."""
     return read(path).not_valid_after_utc
 
 
 def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext:
-    """Raises `ConfigError` for files that do not belong together, or cannot be read."""
+    """Return a TLS server context for a certificate and its key, which may be in the same file.
+
+    Raises `ConfigError` for files that do not belong together, or cannot be read.
+    """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.set_alpn_protocols(["http/1.1"])
     try:
@@ -59,12 +66,16 @@ def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext
 
 
 def names(path: Path) -> list[str]:
+    """Return the host names and addresses for which the certificate in a file is valid."""
     listed = read(path).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     return [str(name.value) for name in listed]
 
 
 def _normalized(host: str) -> str:
-    """An IPv6 address can be written in several ways."""
+    """Return an IP address in its canonical form, and a name unchanged.
+
+    An IPv6 address has several spellings.
+    """
     try:
         return str(ip_address(host))
     except ValueError:
@@ -72,5 +83,5 @@ def _normalized(host: str) -> str:
 
 
 def read(path: Path) -> x509.Certificate:
-    """The first certificate of a file. Raises `OSError` and `ValueError`."""
+    """Load the first certificate of a PEM file. Raises `OSError` and `ValueError`."""
     return x509.load_pem_x509_certificate(read_file(path, LARGEST_CERTIFICATES))

@@ -9,9 +9,14 @@ class WallClock:
     """The clocks of this machine."""
 
     def time(self) -> float:
+        """Return the seconds since 1970."""
         return system_time.time()
 
     def boot_seconds(self) -> float:
+        """Return the seconds since the machine was started.
+
+        On Linux, they include the time in which it slept.
+        """
         return system_time.clock_gettime(getattr(system_time, "CLOCK_BOOTTIME", system_time.CLOCK_MONOTONIC))
 
     def sleep(self, seconds: float) -> None:

@@ -13,7 +13,7 @@ from urllib.parse import quote, urlsplit
 
 CONNECT_SECONDS = 10.0
 READ_SECONDS = 900.0
-"""A cancellation returns when everything is undone."""
+"""The default read timeout. It is long, because a cancellation returns only when everything is undone."""
 PIECE = 1 << 16
 
 
@@ -22,7 +22,8 @@ class TransportError(Exception):
 
 
 @contextmanager
-def _transport() -> Iterator[None]:
+def _as_transport_error() -> Iterator[None]:
+    """Turn socket, HTTP and value errors in the block into `TransportError`."""
     try:
         yield
     except (OSError, HTTPException, ValueError) as exc:
@@ -30,7 +31,7 @@ def _transport() -> Iterator[None]:
 
 
 class Response:
-    """Reading its body raises `TransportError`."""
+    """An HTTP response whose body is read on demand. Reading it raises `TransportError`."""
 
     def __init__(self, response: HTTPResponse) -> None:
         self._response = response
@@ -38,8 +39,8 @@ class Response:
         self.content_type = response.getheader("Content-Type", "")
 
     def iter_bytes(self) -> Iterator[bytes]:
-        """Each piece as soon as it arrives."""
-        with _transport():
+        """Yield each piece of the body as soon as it arrives. Raises `TransportError` if it is incomplete."""
+        with _as_transport_error():
             missing = int(self._response.getheader("Content-Length", "0"))
             while piece := self._response.read1(PIECE):
                 missing -= len(piece)
@@ -48,6 +49,7 @@ class Response:
             raise TransportError(f"the connection was closed {missing} bytes before the end")
 
     def iter_lines(self) -> Iterator[str]:
+        """Yield each complete line of the body as text, without its line break, as soon as it arrives."""
         rest = b""
         for piece in self.iter_bytes():
             *lines, rest = (rest + piece).split(b"\n")
@@ -58,6 +60,8 @@ class Response:
 
 
 class _UnixConnection(HTTPConnection):
+    """An HTTP connection over a Unix socket."""
+
     def __init__(self, path: Path) -> None:
         super().__init__("localhost")
         self._path = path
@@ -69,10 +73,13 @@ class _UnixConnection(HTTPConnection):
 
 
 class Server:
-    """Each request has its own connection."""
+    """A synchronous HTTP client for one server. Each request has its own connection."""
 
     def __init__(self, place: str | Path, headers: Mapping[str, str], certificate: str = "") -> None:
-        """`place` is a URL or a socket. `certificate` in PEM replaces the system's authorities."""
+        """Prepare requests to `place`, a URL or a socket.
+
+        `certificate` in PEM replaces the system's authorities.
+        """
         self._place = place
         self._headers = {"Accept": "*/*", "User-Agent": "provd", **headers}
         self._certificate = certificate
@@ -87,9 +94,12 @@ class Server:
         headers: Mapping[str, str] | None = None,
         seconds: float = READ_SECONDS,
     ) -> Iterator[Response]:
-        """`seconds`: how long the server may be silent. Raises `TransportError`."""
+        """Send a request on a new connection, and yield the response, whatever its status.
+
+        `seconds` is how long the server may be silent. Raises `TransportError`.
+        """
         with ExitStack() as stack:
-            with _transport():
+            with _as_transport_error():
                 connection, prefix = self._connection()
                 stack.enter_context(closing(connection)).connect()
                 path = quote(prefix + target, safe="%/?=&:@+,")
@@ -101,7 +111,9 @@ class Server:
             yield Response(response)
 
     def _connection(self) -> tuple[HTTPConnection, str]:
-        """With the path below which a proxy serves provd."""
+        """Return a new, unopened connection to the socket or URL, and the path below which a proxy serves
+        provd.
+        """
         if isinstance(self._place, Path):
             return _UnixConnection(self._place), ""
         url = urlsplit(self._place)
@@ -115,6 +127,9 @@ class Server:
 
 
 def _tls_context(certificate: str) -> ssl.SSLContext:
+    """Return a TLS client context that trusts only this PEM certificate, or the system's authorities if it is
+    empty.
+    """
     if not certificate:
         return ssl.create_default_context()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

@@ -13,7 +13,7 @@ LIFETIME = timedelta(days=3650)
 
 
 def create(host: str) -> bytes:
-    """For `host` and this machine."""
+    """Return a new private key and a self-signed certificate in PEM, valid for `host` and for localhost."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "provd")])
     at = datetime.now(UTC)
@@ -27,7 +27,9 @@ def create(host: str) -> bytes:
         .not_valid_before(at - timedelta(days=1))
         .not_valid_after(at + LIFETIME)
         .add_extension(
-            x509.SubjectAlternativeName([general_name(one) for one in (host, "localhost", "127.0.0.1")]),
+            x509.SubjectAlternativeName(
+                [general_name(subject) for subject in (host, "localhost", "127.0.0.1")]
+            ),
             critical=False,
         )
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
@@ -41,6 +43,7 @@ def create(host: str) -> bytes:
 
 
 def general_name(host: str) -> x509.GeneralName:
+    """Return a certificate's subject alternative name for `host`: an IP address, or else a DNS name."""
     try:
         return x509.IPAddress(ip_address(host))
     except ValueError:

@@ -18,7 +18,10 @@ def sync_path(path: Path) -> None:
 
 @contextmanager
 def private_draft(path: Path, content: bytes) -> Iterator[Path]:
-    """A new file beside `path`, on disk and readable by its owner only. Rename or link it to `path`."""
+    """Write `content` to a temporary file beside `path`, and yield it, synced and readable by its owner only.
+
+    The caller renames or links it to `path`. The temporary name is removed afterwards.
+    """
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
     try:
         with open(descriptor, "wb") as file:

@@ -57,7 +57,7 @@ TIMEOUT = Timeout(10.0, read=45.0)
 LIMITS = Limits(max_connections=20, max_keepalive_connections=5, keepalive_expiry=4.0)
 
 DROPPED = (ReadError, WriteError, RemoteProtocolError)
-"""The server has closed an open connection before its response was complete."""
+"""The errors that mean that the server has closed an open connection before its response was complete."""
 
 OP_LEGACY_SERVER_CONNECT = 4
 """The module ssl names this option of OpenSSL from Python 3.12 on."""
@@ -84,7 +84,7 @@ class CertificateMismatch(ssl.SSLError):
 
 
 def open_client(*, fingerprint: str | None = None, legacy_tls: bool = False) -> AsyncClient:
-    """A client for `async with`. Its requests raise `HTTPError` and `InvalidURL`.
+    """Return an HTTP client for `async with`. Its requests raise `HTTPError` and `InvalidURL`.
 
     `fingerprint` is the SHA-256 of the server's certificate in hexadecimal, with or without colons. It
     replaces all other checks of the certificate. Without it, the system's certificate authorities are used.
@@ -108,6 +108,7 @@ OPEN_TRANSPORT = ContextVar[TransportOpener]("open_transport", default=open_tran
 
 
 def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTransport:
+    """Return an httpx transport with this TLS context. `legacy_tls` also allows old ciphers and servers."""
     if legacy_tls:
         verify.options |= ssl.OP_NO_RENEGOTIATION | OP_LEGACY_SERVER_CONNECT
         verify.set_ciphers("DEFAULT")
@@ -117,7 +118,10 @@ def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTra
 
 
 class _SystemTrust(AsyncBaseTransport):
-    """Loads the system's authorities at the first request with TLS, because that blocks for up to 0.1 s."""
+    """A transport that verifies servers with the system's certificate authorities.
+
+    It loads them at the first request with TLS, because that blocks for up to 0.1 s.
+    """
 
     def __init__(self, *, legacy_tls: bool) -> None:
         self._legacy_tls = legacy_tls
@@ -125,6 +129,7 @@ class _SystemTrust(AsyncBaseTransport):
         self._secure: AsyncHTTPTransport | None = None
 
     async def handle_async_request(self, request: Request) -> Response:
+        """Send a request over the plain or the TLS transport. The latter is created at its first use."""
         if request.url.scheme == "http":
             return await self._plain.handle_async_request(request)
         if self._secure is None:
@@ -138,12 +143,15 @@ class _SystemTrust(AsyncBaseTransport):
 
 
 async def find_untrusted(origin: str, *, legacy_tls: bool = False) -> str | None:
-    """The fingerprint of a server's certificate. None: the system trusts it. Raises `HTTPError`."""
+    """Return the fingerprint of a server's certificate, or None if the system trusts it.
+
+    Raises `HTTPError`.
+    """
     try:
         async with open_client(legacy_tls=legacy_tls) as client:
             await client.head(origin)
     except HTTPError as exc:
-        if not any(isinstance(each, ssl.SSLCertVerificationError) for each in causes(exc)):
+        if not any(isinstance(cause, ssl.SSLCertVerificationError) for cause in causes(exc)):
             raise
     else:
         return None
@@ -158,11 +166,14 @@ async def find_untrusted(origin: str, *, legacy_tls: bool = False) -> str | None
 
 
 def pinned_context(fingerprint: str) -> ssl.SSLContext:
-    """A TLS context that raises `CertificateMismatch` unless the certificate has this SHA-256."""
+    """Return a TLS context that raises `CertificateMismatch` unless the certificate has this SHA-256."""
     expected = with_colons(fingerprint.replace(":", ""))
 
     class Pinned(ssl.SSLObject):
         def do_handshake(self) -> None:
+            """Make the TLS handshake, then raise `CertificateMismatch` unless the fingerprint is the expected
+            one.
+            """
             super().do_handshake()
             leaf = self.getpeercert(binary_form=True) or b""
             actual = with_colons(hashlib.sha256(leaf).hexdigest())
@@ -182,12 +193,12 @@ def with_colons(digits: str) -> str:
 
 
 def find_mismatch(exc: BaseException) -> CertificateMismatch | None:
-    """The `CertificateMismatch` that caused an error, or None."""
-    return next((each for each in causes(exc) if isinstance(each, CertificateMismatch)), None)
+    """Return the `CertificateMismatch` that caused an error, or None."""
+    return next((cause for cause in causes(exc) if isinstance(cause, CertificateMismatch)), None)
 
 
 def describe_failure(exc: BaseException) -> str:
-    """A short message for an error: the innermost cause with a text.
+    """Return a short message for a failed request: that of the innermost cause with a text.
 
     The outer errors from httpx and httpcore are often empty. The message may quote the server, but never the
     request.
@@ -195,19 +206,20 @@ def describe_failure(exc: BaseException) -> str:
     chain = list(causes(exc))
     if mismatch := find_mismatch(exc):
         return mismatch.args[0]  # type: ignore[no-any-return]
-    for each in chain:
-        if text := TIMEOUTS.get(type(each)):
+    for cause in chain:
+        if text := TIMEOUTS.get(type(cause)):
             return text
-    for each in reversed(chain):
-        if isinstance(each, BaseExceptionGroup):  # one attempt per address
-            phrases = [describe_failure(cast("BaseException", attempt)) for attempt in each.exceptions]
+    for cause in reversed(chain):
+        if isinstance(cause, BaseExceptionGroup):  # one attempt per address
+            phrases = [describe_failure(cast("BaseException", attempt)) for attempt in cause.exceptions]
             return ", ".join(dict.fromkeys(phrases))
-        if text := " ".join(phrase(each).split()):
+        if text := " ".join(phrase(cause).split()):
             return text[:300]
     return type(exc).__name__
 
 
 def phrase(exc: BaseException) -> str:
+    """Return a readable message for one TLS, socket or other error, without its causes."""
     if isinstance(exc, ssl.SSLCertVerificationError):
         return f"the certificate is not trusted: {exc.verify_message}"
     if isinstance(exc, ssl.SSLError) and exc.reason:
@@ -218,7 +230,7 @@ def phrase(exc: BaseException) -> str:
 
 
 def causes(exc: BaseException | None) -> Iterator[BaseException]:
-    """The error and its causes, outermost first.
+    """Yield the error and its causes, outermost first.
 
     `__context__` is followed only for httpcore, whose connection pool raises `from None`. Elsewhere it may be
     an unrelated error of the caller.

@@ -18,6 +18,8 @@ CLOSE_SECONDS = 1.0
 
 @frozen(eq=False)
 class Connection(httpcore.AsyncNetworkStream):
+    """A wrapper of an httpcore stream that closes it if its TLS handshake fails or is cancelled."""
+
     inner: httpcore.AsyncNetworkStream
 
     async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:  # noqa: ASYNC109
@@ -35,6 +37,10 @@ class Connection(httpcore.AsyncNetworkStream):
         server_hostname: str | None = None,
         timeout: float | None = None,  # noqa: ASYNC109
     ) -> httpcore.AsyncNetworkStream:
+        """Make the TLS handshake, and return the encrypted stream.
+
+        A failure or cancellation closes the connection.
+        """
         try:
             return await self.inner.start_tls(ssl_context, server_hostname, timeout)
         except BaseException:
@@ -47,6 +53,8 @@ class Connection(httpcore.AsyncNetworkStream):
 
 
 class Connections(httpcore.TrioBackend):
+    """The Trio backend of httpcore, with each TCP connection wrapped in `Connection`."""
+
     async def connect_tcp(
         self,
         host: str,
@@ -55,6 +63,7 @@ class Connections(httpcore.TrioBackend):
         local_address: str | None = None,
         socket_options: Iterable[Any] | None = None,
     ) -> httpcore.AsyncNetworkStream:
+        """Open a TCP connection, wrapped in `Connection`. An invalid host name raises `ConnectError`."""
         with suppress(UnicodeError):  # The resolver raises it for a name like a..b, as in a redirect.
             return Connection(await super().connect_tcp(host, port, timeout, local_address, socket_options))
         raise httpcore.ConnectError("the host name is invalid")

@@ -59,6 +59,8 @@ COLOURS = {logging.DEBUG: "2", logging.WARNING: "33", logging.ERROR: "31", loggi
 
 @frozen(kw_only=True)
 class Context:
+    """The host and operation that log records are about."""
+
     host: str = ""
     operation: int | None = None
 
@@ -89,6 +91,7 @@ class ContextFilter(logging.Filter):
     """Adds `host`, `operation` and `event` to every record, unless given as `extra`."""
 
     def filter(self, record: logging.LogRecord) -> bool:
+        """Add the missing fields `host`, `operation` and `event` to a record. No record is dropped."""
         context = CONTEXT.get()
         defaults = {"host": context.host, "operation": context.operation, "event": ""}
         record.__dict__.update({name: value for name, value in defaults.items() if not hasattr(record, name)})
@@ -113,7 +116,9 @@ def set_up(stream: TextIO, environ: Mapping[str, str]) -> None:
 def choose_handler(
     stream: TextIO, environ: Mapping[str, str], journal: Path = JOURNAL_SOCKET
 ) -> logging.Handler:
-    """A `JournalHandler` if `stream` is connected to the journal ($JOURNAL_STREAM), else plain lines."""
+    """Return a `JournalHandler` if `stream` is connected to the journal ($JOURNAL_STREAM), else one for
+    lines.
+    """
     lines = logging.StreamHandler(stream)
     lines.setFormatter(TerminalFormatter("NO_COLOR" not in environ) if stream.isatty() else LineFormatter())
     with suppress(OSError):  # no file descriptor, or the journal is unavailable
@@ -124,24 +129,25 @@ def choose_handler(
 
 
 def subject(record: logging.LogRecord) -> str:
-    """The host and operation of a record: `node1 op 17`, `node1`, `op 17` or nothing."""
+    """Return the host and operation of a record: `node1 op 17`, `node1`, `op 17` or nothing."""
     host, operation = getattr(record, "host", ""), getattr(record, "operation", None)
     return one_line(" ".join([*([str(host)] if host else []), *([f"op {operation}"] if operation else [])]))
 
 
 class LineFormatter(logging.Formatter):
-    """`warning node1 op 17: the message`. Without time: the program that stores the lines adds it."""
+    """Formats a record like `warning node1 op 17: the message`. The program that stores it adds the time."""
 
     def format(self, record: logging.LogRecord) -> str:
         return f"{record.levelname.lower()} {self.body(record)}"
 
     def body(self, record: logging.LogRecord) -> str:
+        """Return a record without its level: host and operation, the message on one line, any traceback."""
         about = subject(record)
         message = one_line(record.getMessage(), LONGEST_MESSAGE)
         return "\n".join([f"{about}: {message}" if about else message, *self.traceback(record)])
 
     def traceback(self, record: logging.LogRecord) -> list[str]:
-        """The indented traceback; empty if the record has no exception."""
+        """Return the indented lines of a record's traceback, or none if it has no exception."""
         if not record.exc_info:
             return []
         return [
@@ -165,11 +171,12 @@ class TerminalFormatter(LineFormatter):
         return "\n".join([line, *self.traceback(record)])
 
     def paint(self, text: str, colour: str) -> str:
+        """Wrap text in the ANSI codes for `colour`, if colours are on."""
         return f"\x1b[{colour}m{text}\x1b[0m" if self.coloured and colour else text
 
 
 class JournalHandler(DatagramHandler):
-    """Uses journald's native protocol (systemd's docs/JOURNAL_NATIVE_PROTOCOL.md).
+    """A log handler that uses journald's native protocol (systemd's docs/JOURNAL_NATIVE_PROTOCOL.md).
 
     It allows filters such as `journalctl PROVD_HOST=node1`. Host and operation are also part of MESSAGE, the
     only field that plain `journalctl -f` shows. Raises `OSError` if there is no journal. Dropped records are
@@ -182,11 +189,18 @@ class JournalHandler(DatagramHandler):
         self.lost = 0
 
     def makePickle(self, record: logging.LogRecord) -> bytes:  # noqa: N802
-        """Build the datagram. The base class defines the name."""
+        """Encode a record as a journal datagram, with the number of dropped records.
+
+        The base class defines the name.
+        """
         return encode({**journal_fields(record), **({"PROVD_LOST": self.lost} if self.lost else {})})
 
     def send(self, datagram: "Buffer") -> None:
-        """Uses `sendto` each time, because a restarted journald has a new socket."""
+        """Send a datagram to journald, as a file if it is too large. If that fails, count the record as
+        dropped.
+
+        It uses `sendto` each time, because a restarted journald has a new socket.
+        """
         if self.sock is None:
             self.sock = self.makeSocket()
         # Do not wait again while records are being dropped.
@@ -224,7 +238,7 @@ def send_as_file(sock: socket.socket, datagram: "Buffer", address: str) -> None:
 
 
 def journal_fields(record: logging.LogRecord) -> dict[str, object]:
-    """The journal fields of a record, without empty ones."""
+    """Return the journal fields of a record, without empty ones."""
     fields = {
         "MESSAGE": LineFormatter().body(record),
         "PRIORITY": PRIORITIES.get(record.levelno, 5),

@@ -35,12 +35,12 @@ RESTORE_KEY = (
 
 
 def ssh_string(value: bytes) -> bytes:
-    """The `string` of RFC 4251 §5: a length of four bytes, then that many bytes."""
+    """Encode bytes as the `string` of RFC 4251 §5: a length of four bytes, then that many bytes."""
     return struct.pack(">I", len(value)) + value
 
 
 def armored(blob: bytes) -> str:
-    """The PEM form of an unencrypted OpenSSH private key: base64 in lines of 70 characters."""
+    """Return the PEM form of an unencrypted OpenSSH private key: base64 in lines of 70 characters."""
     text = b64encode(blob).decode()
     lines = [text[i : i + 70] for i in range(0, len(text), 70)]
     return "\n".join(["-----BEGIN OPENSSH PRIVATE KEY-----", *lines, "-----END OPENSSH PRIVATE KEY-----", ""])
@@ -60,25 +60,26 @@ class KeyPair:
 
     @property
     def public(self) -> bytes:
+        """Return the 32 raw bytes of the public key."""
         return bytes(SigningKey(self.seed).verify_key)
 
     @property
     def blob(self) -> bytes:
-        """The public key in wire format (RFC 8709 §4)."""
+        """Return the public key in SSH's wire format (RFC 8709 §4)."""
         return ssh_string(ALGORITHM.encode()) + ssh_string(self.public)
 
     @property
     def body(self) -> str:
-        """The base64 part of the public line. It identifies the key independently of the comment."""
+        """Return the base64 part of the public line. It identifies the key independently of the comment."""
         return b64encode(self.blob).decode()
 
     @property
     def public_line(self) -> str:
-        """One line for `authorized_keys`, without the newline."""
+        """Return the public key as a line for `authorized_keys`, without the newline."""
         return f"{ALGORITHM} {self.body} {self.comment}"
 
     def private_openssh(self) -> str:
-        """The unencrypted private key in OpenSSH's format (PROTOCOL.key)."""
+        """Return the unencrypted private key in OpenSSH's format (PROTOCOL.key)."""
         check = bytes(8)  # two equal integers, used to check the passphrase
         secret = check + self.blob + ssh_string(self.seed + self.public) + ssh_string(self.comment.encode())
         padding = bytes(range(1, 1 + -len(secret) % 8))
@@ -99,6 +100,7 @@ class Seal:
         self.master = master
 
     def seal(self, plain: bytes, context: str) -> bytes:
+        """Encrypt a value so that it can only be decrypted with the same `context`."""
         return bytes(self.box.encrypt(plain, aad=context.encode()))
 
     def open(self, sealed: bytes, context: str) -> bytes:
@@ -138,7 +140,10 @@ def load_master_key(state_dir: Path, credentials_dir: Path | None) -> bytes:
 
 
 def read_master_key(path: Path, forbidden: int) -> bytes:
-    """Raises `ConfigError` if the key is invalid, or the file mode has a bit of `forbidden`."""
+    """Read the 32-byte database key from a file, which has it raw or in hexadecimal.
+
+    Raises `ConfigError` if the key is invalid, or the file mode has a bit of `forbidden`.
+    """
     try:
         # O_NONBLOCK: a FIFO must not block the start.
         with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC), "rb") as file:
@@ -166,7 +171,7 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
 
 
 def make_master_key(path: Path) -> None:
-    """Create a key atomically. Keeps a key that was created in the meantime."""
+    """Create a file with a random database key atomically. A key that was created in the meantime is kept."""
     try:
         with private_draft(path, random(MASTER_BYTES)) as new, suppress(FileExistsError):
             path.hardlink_to(new)

@@ -14,19 +14,25 @@ from provd.domain.errors import ConfigError
 
 NAME = "provd.sock"
 SERVICE = Path("/run/provd") / NAME
-"""Of the systemd service."""
+"""The socket of the systemd service."""
 BACKLOG = 128
 
 
 def socket_path(state_dir: Path, environ: Mapping[str, str]) -> Path:
-    """In systemd's RuntimeDirectory=. Without one, in the state directory, which belongs to one daemon."""
+    """Return the path of the daemon's socket, in systemd's RuntimeDirectory=.
+
+    Without one, it is in the state directory, which belongs to one daemon.
+    """
     directory = environ.get("RUNTIME_DIRECTORY", "").partition(":")[0]
     return (Path(directory) if directory else state_dir) / NAME
 
 
 @contextmanager
 def listen(path: Path) -> Iterator[socket.socket]:
-    """Raises `ConfigError`. Only one daemon may use the path at a time."""
+    """Yield a listening Unix socket at `path` for the owner and the group, and remove it afterwards.
+
+    An existing file is replaced, so only one daemon may use the path at a time. Raises `ConfigError`.
+    """
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as sock:
         try:
             path.parent.mkdir(mode=0o750, parents=True, exist_ok=True)
@@ -43,7 +49,7 @@ def listen(path: Path) -> Iterator[socket.socket]:
 
 
 def connected_user(sock: socket.socket) -> str:
-    """The name of the user whose process has connected."""
+    """Return the name of the user whose process has connected to a Unix socket."""
     _, uid, _ = struct.unpack("3i", sock.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
     try:
         return pwd.getpwuid(uid).pw_name

@@ -16,21 +16,23 @@ RESOLVER_FILES = (Path("/run/systemd/resolve/resolv.conf"), Path("/etc/resolv.co
 
 
 def own_macs() -> frozenset[str]:
-    """The MAC addresses of its network cards, also of those in a bond."""
-    found = set()
+    """Return the MAC addresses of this machine's network interfaces, also of NICs in a bond."""
+    macs = set()
     for file in (*SYS_NET.glob("*/address"), *SYS_NET.glob("*/bonding_slave/perm_hwaddr")):
         with suppress(OSError):  # the interface has just been removed
-            found.add(file.read_text().strip().lower())
-    return frozenset(found - {"", "00:00:00:00:00:00"})
+            macs.add(file.read_text().strip().lower())
+    return frozenset(macs - {"", "00:00:00:00:00:00"})
 
 
 def hides_cards() -> bool:
-    """Whether this is provd's container image, and sees no network card of the machine around it."""
+    """Whether provd runs in its container, and sees no physical NIC of the machine around it."""
     return in_docker() and not any(SYS_NET.glob("*/device"))
 
 
 def gateway_macs() -> dict[str, str]:
-    """By the addresses of its IPv4 routers, as far as the kernel knows them."""
+    """Return the MAC addresses of this machine's IPv4 gateways by IP address, as far as the ARP table has
+    them.
+    """
     try:
         routes, neighbours = (
             [row.split() for row in (PROC_NET / name).read_text().splitlines()[1:]]
@@ -43,7 +45,10 @@ def gateway_macs() -> dict[str, str]:
 
 
 def resolver_settings() -> str:
-    """The text of resolv.conf. systemd-resolved names its servers in a file of its own."""
+    """Return the text of resolv.conf, or an empty text if there is none.
+
+    systemd-resolved names its DNS servers in a file of its own, which is preferred.
+    """
     for file in RESOLVER_FILES:
         with suppress(OSError):
             return file.read_text(errors="replace")
@@ -64,7 +69,7 @@ def is_own(address: IPAddress) -> bool:
 
 
 def is_own_url(url: str) -> bool:
-    """Whether its host is an IPv4 address of this machine, so that no other machine is a proxy for it."""
+    """Whether the URL's host is an IPv4 address of this machine, so no other machine is a proxy for it."""
     try:
         address = IPv4Address(urlsplit(url).hostname or "")
     except ValueError:

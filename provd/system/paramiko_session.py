@@ -81,6 +81,7 @@ class TrioWakeup(threading.Event):
         self.next_wakeup = trio.Event()
 
     def set(self) -> None:
+        """Schedule `wake` in the event loop. Any thread may call this."""
         with suppress(trio.RunFinishedError):
             self.token.run_sync_soon(self.wake, idempotent=True)
 
@@ -88,12 +89,15 @@ class TrioWakeup(threading.Event):
         """No-op: each wake-up uses a new event."""
 
     def wake(self) -> None:
+        """Wake the tasks that wait for `next_wakeup`, and replace it with a new event."""
         self.next_wakeup.set()
         self.next_wakeup = trio.Event()
 
 
 @define(eq=False)
 class ParamikoSession(Session):
+    """The `Session` that uses paramiko on a real TCP connection."""
+
     peer: str
     sock: socket.socket
     transport: "paramiko.Transport"
@@ -101,6 +105,10 @@ class ParamikoSession(Session):
     """The channel of the last started command."""
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
+        """Run a command over SSH with `stdin` as input, and return its exit status and output.
+
+        What the login shell prints before it is dropped. Raises `SshFailed`, as `Session.run` describes.
+        """
         import paramiko
 
         word = command.split(maxsplit=1)[0]
@@ -126,7 +134,10 @@ class ParamikoSession(Session):
 
     @asynccontextmanager
     async def open_stream(self, command: str, stdin: bytes = b"") -> AsyncIterator[OutputStream]:
+        """Start a command, and yield a stream of its output. The channel is closed when the block ends."""
+
         def start() -> "paramiko.Channel":
+            """Open a channel and start the command in it. This blocks, and runs in a worker thread."""
             channel = self.starting = self.transport.open_session(window_size=STREAM_WINDOW)
             channel.exec_command(f"echo {OUTPUT}; {command}")
             channel.settimeout(POLL_SECONDS)
@@ -140,15 +151,25 @@ class ParamikoSession(Session):
                 await self.in_thread(lambda: close_quietly(channel))
 
     async def host_key(self, pinned: Collection[HostKey] | None) -> HostKey:
+        """Make the SSH handshake, and return the host's key.
+
+        It has the type of a `pinned` key, if any are given.
+        """
         if pinned is None:
             return await self.in_thread(self.shown_host_key)
         return await self.in_thread(lambda: self.host_key_like(pinned))
 
     async def log_in(self, user: str, key: KeyPair) -> bool:
+        """Authenticate as `user` with the key, and return whether the host has accepted it."""
         return await self.in_thread(lambda: self.authenticate(user, key))
 
     def start(self, command: str, stdin: bytes) -> "paramiko.Channel":
-        """Blocks: call in a worker thread. Input above the host's window (2 MiB) blocks until it is read."""
+        """Start a command in a new channel, send all its input, and return the channel for non-blocking
+        reads.
+
+        This blocks: call it in a worker thread. Input above the host's window (2 MiB) blocks until it is
+        read.
+        """
         channel = self.starting = self.transport.open_session(window_size=WINDOW)
         channel.exec_command(command)
         # A command may end without reading its input. A lost connection is detected when reading.
@@ -159,7 +180,10 @@ class ParamikoSession(Session):
         return channel
 
     async def read(self, channel: "paramiko.Channel", word: str) -> tuple[bytes, bytes]:
-        """Read stdout and stderr until both end."""
+        """Read and return a command's stdout and stderr until both end.
+
+        Raises `SshFailed` above `OUTPUT_LIMIT`. `word` names the command in that error.
+        """
         wakeup = TrioWakeup()
         channel.in_buffer.set_event(wakeup)
         channel.in_stderr_buffer.set_event(wakeup)
@@ -179,7 +203,11 @@ class ParamikoSession(Session):
         return bytes(stdout), bytes(stderr)
 
     def host_key_like(self, pinned: Collection[HostKey]) -> HostKey:
-        """Blocks: call in a worker thread. Raises `HostKeyMismatch` if the host has no pinned type."""
+        """Make the handshake with only the types of the pinned keys, and return the host's key without
+        comparing it.
+
+        This blocks: call it in a worker thread. Raises `HostKeyMismatch` if the host has no pinned type.
+        """
         import paramiko
 
         # Offer only the pinned key types. Otherwise the host may present a key of another type, which cannot
@@ -201,7 +229,10 @@ class ParamikoSession(Session):
             raise
 
     def shown_host_key(self) -> HostKey:
-        """Blocks: call in a worker thread. Returns the host's key without checking it."""
+        """Make the handshake, and return the host's key without checking it.
+
+        This blocks: call it in a worker thread.
+        """
         negotiated = threading.Event()
         self.transport.start_client(negotiated)
         self.settle(negotiated)
@@ -209,7 +240,10 @@ class ParamikoSession(Session):
         return HostKey(shown.get_name(), shown.asbytes())
 
     def authenticate(self, user: str, key: KeyPair) -> bool:
-        """Blocks: call in a worker thread. Returns whether the host has accepted the key."""
+        """Log in with the key, and return whether the host has accepted it.
+
+        This blocks: call it in a worker thread.
+        """
         import paramiko
 
         # paramiko reports a timeout as a rejected key. Only the caller limits the time.
@@ -240,6 +274,7 @@ class ParamikoSession(Session):
         token = trio.lowlevel.current_trio_token()
 
         def watched() -> T:
+            """Run the work in the worker thread, and tell the event loop when it has ended."""
             try:
                 return work()
             finally:
@@ -288,15 +323,25 @@ class ChannelOutput:
     """What the login shell has printed. None: the output of the command has begun."""
 
     async def receive(self) -> bytes:
+        """Return the next piece of the command's stdout, or nothing at its end."""
         return await _in_thread(self._session, self._receive)
 
     async def result(self) -> Completed:
+        """Wait until the command ends, and return its exit status and stderr.
+
+        Raises `SshFailed` without a status.
+        """
         status = await _in_thread(self._session, self._wait)
         if status == -1:
             raise self._session.failed("connection lost, or the command was killed")
         return Completed(status, "", self._stderr.decode(errors="replace"))
 
     def _receive(self) -> bytes:
+        """Block until the next piece of stdout arrives, and skip what the login shell printed before the
+        command.
+
+        Meanwhile it sends input and collects stderr. The result is empty at the end of the output.
+        """
         while True:
             self._exchange()
             with suppress(TimeoutError):
@@ -309,13 +354,20 @@ class ChannelOutput:
                     return piece
 
     def _wait(self) -> int:
+        """Block until the command ends, and return its exit status, or -1. Meanwhile send input and collect
+        stderr.
+        """
         while not self._channel.status_event.wait(POLL_SECONDS):
             self._exchange()
         self._exchange()
         return self._channel.recv_exit_status()
 
     def _exchange(self) -> None:
-        """Sends only the input that fits, because the command may wait until its output is read."""
+        """Send pending input to the command, and collect its stderr. Raises `SshFailed` if the host sends too
+        much.
+
+        It sends only the input that fits, because the command may wait until its output is read.
+        """
         channel = self._channel
         while self._stdin and channel.send_ready() and not channel.closed:
             self._stdin = self._stdin[channel.send(bytes(self._stdin[:CHUNK])) :]
@@ -331,6 +383,7 @@ class ChannelOutput:
 
 
 async def _in_thread(session: ParamikoSession, work: Callable[[], T]) -> T:
+    """Run blocking paramiko code in a worker thread, and turn its connection errors into `SshFailed`."""
     import paramiko
 
     try:
@@ -350,7 +403,10 @@ async def open_session(address: str, port: int, peer: str) -> Session:
 
 
 async def dial(address: str, port: int, peer: str) -> socket.socket:
-    """Open a connected socket. The caller closes it. Raises `SshFailed`."""
+    """Open a TCP connection with keepalive, and return its socket.
+
+    The caller closes it. Raises `SshFailed`.
+    """
     try:
         stream = await trio.open_tcp_stream(address, port)
     except OSError as exc:
@@ -379,7 +435,7 @@ def end_input(channel: "paramiko.Channel") -> None:
 
 
 def close_quietly(channel: "paramiko.Channel") -> None:
-    """Blocks: call in a worker thread."""
+    """Close a channel, and ignore connection errors. This blocks: call it in a worker thread."""
     import paramiko
 
     with suppress(paramiko.SSHException, EOFError, OSError):
@@ -387,9 +443,9 @@ def close_quietly(channel: "paramiko.Channel") -> None:
 
 
 def reason(exc: BaseException | None) -> str:
-    """A short message for an error from paramiko or the operating system."""
+    """Return a short message for an error from paramiko or the operating system."""
     if isinstance(exc, OSError) and isinstance(exc.__cause__, ExceptionGroup):  # Trio tried all addresses
-        return ", ".join({reason(each): None for each in exc.__cause__.exceptions})
+        return ", ".join({reason(attempt): None for attempt in exc.__cause__.exceptions})
     if exc is None or isinstance(exc, EOFError):
         return "the connection was closed"
     if isinstance(exc, OSError) and exc.errno and not isinstance(exc, socket.gaierror):

@@ -10,13 +10,16 @@ ROUNDS = 200_000
 
 
 def hash_password(password: Secret) -> Secret:
-    """Takes a noticeable time: call it in a thread."""
+    """Return the SHA-512 crypt hash of a password, with a random salt.
+
+    It takes a noticeable time: call it in a thread.
+    """
     salt = "".join(secrets.choice(ALPHABET) for _ in range(16))
     return Secret(sha512_crypt(password.reveal().encode(), salt, ROUNDS))
 
 
 def sha512_crypt(password: bytes, salt: str, rounds: int) -> str:
-    """The steps of Ulrich Drepper's "Unix crypt using SHA-256 and SHA-512"."""
+    """Return the `$6$` hash of a password, by Ulrich Drepper's "Unix crypt using SHA-256 and SHA-512"."""
     length, seed = len(password), salt.encode()
     alternate = sha512(password + seed + password).digest()
     by_bits = (alternate if length >> bit & 1 else password for bit in range(length.bit_length()))
@@ -30,11 +33,15 @@ def sha512_crypt(password: bytes, salt: str, rounds: int) -> str:
 
 
 def _stretch(digest: bytes, length: int) -> bytes:
+    """Repeat the digest, and cut it to exactly `length` bytes."""
     return (digest * (length // len(digest) + 1))[:length]
 
 
 def _encode(digest: bytes) -> str:
-    """Groups of three bytes that are 21 apart, each as four characters with the lowest bits first."""
+    """Encode a SHA-512 digest in the base64 variant of crypt.
+
+    It takes groups of three bytes that are 21 apart, each as four characters with the lowest bits first.
+    """
     groups = [bytes(digest[(22 * group + 21 * step) % 63] for step in range(3)) for group in range(21)]
     return "".join(
         ALPHABET[int.from_bytes(group) >> 6 * place & 63]

@@ -15,7 +15,10 @@ class PriorityLimiter:
 
     @asynccontextmanager
     async def take(self, rank: int) -> AsyncIterator[None]:
-        """The task is in the queue before its first checkpoint."""
+        """Wait for a free place, and hold it during the block. The lowest `rank` goes first.
+
+        The task is in the queue before its first checkpoint.
+        """
         granted = trio.Event()
         self._waiting[granted] = rank
         self._grant()
@@ -30,6 +33,7 @@ class PriorityLimiter:
                 del self._waiting[granted]
 
     def _grant(self) -> None:
+        """Give a free place, if there is one, to the waiting task with the lowest rank."""
         if self._free and self._waiting:
             first = min(self._waiting, key=self._waiting.__getitem__)
             del self._waiting[first]

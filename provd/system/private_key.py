@@ -18,10 +18,13 @@ MAKE_ONE = "create one with: ssh-keygen -t ed25519 -N '' -C provd -f FILE"
 
 
 def parse_private_key(text: Secret) -> KeyPair:
-    """Parse a private key. Raises `Invalid`; the error contains no part of the key."""
+    """Parse an ed25519 private key in OpenSSH's format, without a passphrase.
+
+    Raises `Invalid`; the error contains no part of the key.
+    """
     whole = text.reveal()
-    found = ARMOUR.fullmatch(whole)
-    if found is None:
+    match = ARMOUR.fullmatch(whole)
+    if match is None:
         raise Invalid(f"{not_openssh(whole)}; {MAKE_ONE}")
     try:
         key = load_ssh_private_key(whole.encode(), password=None)
@@ -39,12 +42,13 @@ def parse_private_key(text: Secret) -> KeyPair:
         raise Invalid(f"has the type {kind}, not {ALGORITHM}; {MAKE_ONE}")
     pair = KeyPair(key.private_bytes_raw(), "provd")
     # cryptography does not check that the private half belongs to the public key in the file.
-    if pair.public not in b64decode(found[1].encode()):
+    if pair.public not in b64decode(match[1].encode()):
         raise damaged()
     return pair
 
 
 def not_openssh(text: str) -> str:
+    """Return why a text is not an OpenSSH private key, for example because it is a public key."""
     if text.lstrip().startswith(("ssh-", "ecdsa-", "sk-")):
         return "is a public key. Use the private key in the file without .pub"
     if "PRIVATE KEY-----" in text:
@@ -53,4 +57,5 @@ def not_openssh(text: str) -> str:
 
 
 def damaged() -> Invalid:
+    """Return the error for a damaged private key, with advice on how to create one."""
     return Invalid(f"is a damaged OpenSSH private key; {MAKE_ONE}")

@@ -36,7 +36,7 @@ class RateLimit:
         return self.wait(key) > ROUNDING
 
     def wait(self, key: Hashable = None) -> float:
-        """The seconds until `key` can be used."""
+        """Return the seconds until `key` can be used, or 0 if it can be used now. It does not sleep."""
         missing = self._full_at.get(key, 0.0) - trio.current_time()
         return max(0.0, missing - (self.burst - 1) * self.seconds)
 
@@ -46,4 +46,5 @@ class RateLimit:
             self._full_at[key] -= self.seconds
 
     def reset(self, key: Hashable = None) -> None:
+        """Forget all uses of `key`, so that it has its whole burst again."""
         self._full_at.pop(key, None)

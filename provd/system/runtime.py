@@ -11,6 +11,8 @@ from provd.system import clock, http_client, paramiko_session, ssh
 
 @frozen(kw_only=True)
 class Runtime:
+    """The replaceable sources of the wall clock, SSH sessions, HTTP transports and signals."""
+
     wall_clock: clock.WallClock = clock.SYSTEM_CLOCK
     open_ssh_session: ssh.SessionOpener = paramiko_session.open_session
     open_http_transport: http_client.TransportOpener = http_client.open_transport

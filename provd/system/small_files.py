@@ -13,7 +13,10 @@ LARGEST_CERTIFICATES = 1024 * 1024
 
 
 def is_missing(path: Path) -> bool:
-    """False for a broken link or a directory without access: reading the file then says what is wrong."""
+    """Whether nothing exists at the path.
+
+    It is false for a broken link or a directory without access: reading the file then says what is wrong.
+    """
     try:
         path.lstat()
     except OSError as exc:
@@ -37,7 +40,10 @@ def read_file(path: Path, limit: int, *, private: bool = False) -> bytes:
 
 
 def _check_private(path: Path) -> None:
-    """Raises `ValueError` with all that has to change, so that one correction is enough."""
+    """Raise `ValueError` unless this user can use the file, and nobody but its owner has access to it.
+
+    The message has all commands that are needed, so that one correction is enough.
+    """
     user, file = _own_user(), shlex.quote(str(path))
     try:
         status = path.stat()
@@ -55,6 +61,7 @@ def _check_private(path: Path) -> None:
 
 
 def _own_user() -> str:
+    """Return the name of this process's effective user, or its ID if it has no name."""
     try:
         return pwd.getpwuid(os.geteuid()).pw_name
     except KeyError:
@@ -62,7 +69,7 @@ def _own_user() -> str:
 
 
 def read_at_most(file: IO[bytes], limit: int) -> bytes:
-    """All of an open file or pipe. Raises `ValueError` as soon as it has more than `limit` bytes."""
+    """Read all of an open file or pipe. Raises `ValueError` as soon as it has more than `limit` bytes."""
     data = file.read(limit + 1)
     if len(data) > limit:
         raise ValueError(f"larger than {limit} bytes")
@@ -70,7 +77,7 @@ def read_at_most(file: IO[bytes], limit: int) -> bytes:
 
 
 def decode_text(data: bytes) -> str:
-    """UTF-8, or UTF-16 as Windows PowerShell writes it, without the byte order mark.
+    """Decode UTF-8, or UTF-16 as Windows PowerShell writes it, and drop the byte order mark.
 
     Raises `UnicodeDecodeError`.
     """
@@ -79,4 +86,5 @@ def decode_text(data: bytes) -> str:
 
 
 def why(exc: OSError | ValueError) -> str:
+    """Return the reason of an error as text, without the number and file name of an `OSError`."""
     return (exc.strerror if isinstance(exc, OSError) else None) or str(exc)

@@ -27,7 +27,7 @@ from provd.system.ssh_session import (
 __all__ = ["OUTPUT_LIMIT", "AuthRefused", "Completed", "OutputStream", "Session", "connect", "learn_host_key"]
 
 SessionOpener = Callable[[str, int, str], Awaitable[Session]]
-"""Takes an address, a port and the name of the peer."""
+"""A function that opens a session. It takes an address, a port and the name of the peer."""
 OPEN_SESSION = ContextVar[SessionOpener]("open_session", default=open_session)
 
 

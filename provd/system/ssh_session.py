@@ -34,7 +34,10 @@ class Completed:
 
     @property
     def last_lines(self) -> str:
-        """The end of stderr on one line. Programs print their progress first, and why they failed last."""
+        """Return the last three lines of stderr, joined into one.
+
+        Programs print their progress first, and why they failed last.
+        """
         lines = [line.strip() for line in self.stderr.splitlines() if line.strip()]
         return " / ".join(map(one_line, lines[-3:]))
 
@@ -57,12 +60,12 @@ class HostKey:
 
     @property
     def line(self) -> str:
-        """The line of a `.pub` file, without comment."""
+        """Return the key as a line of a `.pub` file, without a comment."""
         return f"{self.type} {base64.b64encode(self.blob).decode()}"
 
     @property
     def fingerprint(self) -> str:
-        """The fingerprint as printed by `ssh-keygen -l`."""
+        """Return the SHA-256 fingerprint as `ssh-keygen -l` prints it."""
         return "SHA256:" + base64.b64encode(hashlib.sha256(self.blob).digest()).decode().rstrip("=")
 
 
@@ -113,8 +116,10 @@ class Session(ABC):
         """Close the connection. The caller limits the time."""
 
     def failed(self, what: str) -> SshFailed:
+        """Return an `SshFailed` error whose message names the peer and `what` went wrong."""
         return SshFailed(f"SSH to {self.peer}: {what}")
 
 
 def listing(keys: Collection[HostKey]) -> str:
+    """Return the fingerprints and types of host keys for a message, or `none`."""
     return ", ".join(f"{key.fingerprint} ({key.type})" for key in keys) or "none"

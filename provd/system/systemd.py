@@ -13,7 +13,7 @@ FEEDS_PER_INTERVAL = 3
 """sd_watchdog_enabled(3) recommends two. Three tolerate one late notification."""
 
 
-def notify(*scheduled_jobs: str, environ: Mapping[str, str] | None = None, **fields: str | int) -> bool:
+def notify(*assignments: str, environ: Mapping[str, str] | None = None, **fields: str | int) -> bool:
     """Send `notify("READY=1")` or `notify(READY=1, STATUS="3 operations")` to systemd.
 
     Returns whether it was sent. Never raises if systemd is not available. Line breaks in values are replaced,
@@ -24,7 +24,7 @@ def notify(*scheduled_jobs: str, environ: Mapping[str, str] | None = None, **fie
         return False
     if address.startswith("@"):  # the abstract namespace, unix(7)
         address = "\0" + address[1:]
-    lines = [*scheduled_jobs, *(f"{name}={value}" for name, value in fields.items())]
+    lines = [*assignments, *(f"{name}={value}" for name, value in fields.items())]
     message = "\n".join(" ".join(line.splitlines()) for line in lines)
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
@@ -40,11 +40,11 @@ def watchdog_interval(environ: Mapping[str, str]) -> float | None:
 
     systemd sets the timeout in $WATCHDOG_USEC and the process in $WATCHDOG_PID.
     """
-    patience = environ.get("WATCHDOG_USEC", "")
-    meant = environ.get("WATCHDOG_PID", str(os.getpid()))
-    if not (patience.isdecimal() and int(patience)) or meant != str(os.getpid()):
+    timeout_usec = environ.get("WATCHDOG_USEC", "")
+    watched_pid = environ.get("WATCHDOG_PID", str(os.getpid()))
+    if not (timeout_usec.isdecimal() and int(timeout_usec)) or watched_pid != str(os.getpid()):
         return None
-    return int(patience) / 1_000_000 / FEEDS_PER_INTERVAL
+    return int(timeout_usec) / 1_000_000 / FEEDS_PER_INTERVAL
 
 
 async def feed_watchdog(interval: float | None, *, environ: Mapping[str, str] | None = None) -> None:

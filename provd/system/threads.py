@@ -15,7 +15,10 @@ T = TypeVar("T")
 
 
 async def run_abandonable(work: Callable[[], T], limiter: trio.CapacityLimiter) -> T:
-    """A cancellation returns at once. `limiter` bounds the threads that stay behind."""
+    """Run `work` in a thread, and return its result. A cancellation returns at once, and abandons the thread.
+
+    `limiter` bounds the threads that stay behind.
+    """
     return await trio.to_thread.run_sync(work, abandon_on_cancel=True, limiter=limiter)
 
 
@@ -28,13 +31,17 @@ class Lane:
 
     @property
     def is_stuck(self) -> bool:
-        """Its thread has outlasted the deadline of a caller."""
+        """Whether a thread is still running although its caller, or one that waited for it, was cancelled."""
         return self._was_given_up and self._limiter.borrowed_tokens > 0
 
     async def run(self, work: Callable[[], T]) -> T:
-        """It waits for its turn. The caller sets the deadline."""
+        """Run `work` in a thread once the lane's previous thread has ended, and return its result.
+
+        The caller sets the deadline. A cancellation abandons the thread.
+        """
 
         def begin() -> T:
+            """Clear the mark of an earlier cancellation, and run the work."""
             self._was_given_up = False
             return work()
 
@@ -49,6 +56,9 @@ _LANES = trio.lowlevel.RunVar[WeakValueDictionary[Hashable, Lane]]("lanes")
 
 
 def lane(subject: Hashable) -> Lane:
-    """The lane of something that can hang. It exists for as long as a task or a thread uses it."""
+    """Return the shared `Lane` for something that can hang, and create it if there is none.
+
+    It exists for as long as a task or a thread uses it.
+    """
     _LANES.set(lanes := _LANES.get(WeakValueDictionary[Hashable, Lane]()))
     return lanes.setdefault(subject, Lane())

@@ -13,7 +13,7 @@ LOCALTIME = Path("/etc/localtime")
 
 
 def zone_named(name: str | None) -> tzinfo | None:
-    """None: this machine's tzdata does not have it."""
+    """Return the time zone with this name, or None without a name or if this machine's tzdata lacks it."""
     if name == "UTC":  # In Docker, the host's zone is often mounted over the file of UTC.
         return UTC
     with suppress(ZoneInfoNotFoundError):
@@ -22,7 +22,7 @@ def zone_named(name: str | None) -> tzinfo | None:
 
 
 def local_zone_name(at: datetime) -> str | None:
-    """A zone that has the local times of the year after `at`. None: no named zone has them."""
+    """Return the name of a time zone whose offsets match this machine's for the year after `at`, or None."""
     days = [(at + timedelta(days=number)).astimezone() for number in range(366)]
     for name in _candidates():
         zone = zone_named(name) if name in TIMEZONES else None
@@ -32,7 +32,11 @@ def local_zone_name(at: datetime) -> str | None:
 
 
 def _candidates() -> Iterator[str]:
-    """The machine may have a copy of the zone's file, or a name that newer systems have dropped."""
+    """Yield zone names to try for this machine: from $TZ and /etc/localtime, UTC, then all, with Europe
+    first.
+
+    The machine may have a copy of the zone's file, or a name that newer systems have dropped.
+    """
     for named in (os.environ.get("TZ", "").lstrip(":"), os.path.realpath(LOCALTIME)):
         yield named.rpartition("zoneinfo/")[2]
     yield "UTC"

@@ -21,11 +21,14 @@ class WebSocket:
     _protocol: Connection = field(factory=lambda: Connection(ConnectionType.CLIENT))
 
     async def send(self, data: bytes) -> None:
-        """Raises `HTTPError`."""
+        """Send the data as one binary message. Raises `HTTPError`."""
         await self._write(self._protocol.send(BytesMessage(data)))
 
     async def receive(self) -> bytes:
-        """Some data that the server has sent. Raises `HTTPError`, also at the end."""
+        """Wait for the next data from the server, and answer pings meanwhile.
+
+        Raises `HTTPError` if the connection is lost, and also if the server closes it.
+        """
         while True:
             for event in self._protocol.events():
                 match event:
@@ -44,6 +47,7 @@ class WebSocket:
             self._protocol.receive_data(data or None)
 
     async def _write(self, data: bytes) -> None:
+        """Write raw bytes to the connection. Raises `HTTPError` if it is lost."""
         try:
             await self._stream.write(data)
         except (httpcore.NetworkError, httpcore.TimeoutException) as exc:
@@ -54,7 +58,7 @@ class WebSocket:
 async def open_websocket(
     client: AsyncClient, url: str, headers: Mapping[str, str]
 ) -> AsyncIterator[WebSocket]:
-    """Raises `HTTPError`."""
+    """Upgrade a GET request for `url` to a WebSocket, and yield it. Raises `HTTPError`."""
     handshake = {
         "Connection": "Upgrade",
         "Upgrade": "websocket",

@@ -1,1 +1,4 @@
-"""The commands that lead from the installation to the first new node."""
+"""The commands that administer provd itself: setup, settings, access, doctor, manual and backups of provd.
+
+The commands for hosts and the cluster are in the neighbouring packages, and the logic is in `provd/admin`.
+"""

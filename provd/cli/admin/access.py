@@ -47,13 +47,20 @@ def session() -> None:
 @click.pass_obj
 def list_sessions(client: Client, output: str) -> None:
     """List all sessions."""
-    found = client.get("/api/sessions")["sessions"]
+    sessions = client.get("/api/sessions")["sessions"]
     if output == "json":
-        print_json(found)
+        print_json(sessions)
         return
     rows = [
-        (one["id"], one["name"], one["role"], one["address"], one["browser"], age(one["last_seen_at"]))
-        for one in found
+        (
+            session["id"],
+            session["name"],
+            session["role"],
+            session["address"],
+            session["browser"],
+            age(session["last_seen_at"]),
+        )
+        for session in sessions
     ]
     print_table(
         ("id", "user", "role", "address", "browser", "last seen"), rows, none="No browser is signed in"
@@ -76,6 +83,10 @@ def token() -> None:
 
 
 def parse_hours(_context: click.Context, _option: click.Parameter, text: str | None) -> int | None:
+    """Convert the value of `--expires`, such as `12h` or `90d`, to hours.
+
+    None means that it was not given.
+    """
     if text is None:
         return None
     match = re.fullmatch(r"([1-9][0-9]{0,3})([hd])", text)
@@ -99,20 +110,20 @@ def create_token(client: Client, name: str, role: str, hours: int | None) -> Non
 @click.pass_obj
 def list_tokens(client: Client, output: str) -> None:
     """List all tokens."""
-    found = client.get("/api/tokens")["tokens"]
+    tokens = client.get("/api/tokens")["tokens"]
     if output == "json":
-        print_json(found)
+        print_json(tokens)
         return
     rows = [
         (
-            one["name"],
-            one["role"],
-            one["state"],
-            minute(one["created_at"]),
-            minute(one["expires_at"]),
-            age(one["last_used_at"]),
+            token["name"],
+            token["role"],
+            token["state"],
+            minute(token["created_at"]),
+            minute(token["expires_at"]),
+            age(token["last_used_at"]),
         )
-        for one in found
+        for token in tokens
     ]
     print_table(
         ("name", "role", "state", "created", "expires", "last used"), rows, none="There are no tokens"
@@ -125,7 +136,7 @@ def list_tokens(client: Client, output: str) -> None:
 def revoke_token(client: Client, name: str) -> None:
     """Revoke a token from its next request on."""
     tokens = client.get("/api/tokens")["tokens"]
-    wanted = next((one for one in tokens if one["name"] == name and one["state"] == "valid"), None)
+    wanted = next((token for token in tokens if token["name"] == name and token["state"] == "valid"), None)
     if wanted is None:
         raise Failed(f"There is no valid token {name}. See `provd token list`")
     client.request("DELETE", f"/api/tokens/{wanted['id']}")

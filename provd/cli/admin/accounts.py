@@ -17,6 +17,7 @@ def account() -> None:
 
 
 def check_name(_context: click.Context, _argument: click.Parameter, name: str) -> str:
+    """Return the argument if it is a Proxmox VE account like `anna@pve`. Otherwise raise `BadParameter`."""
     if not is_account(name):
         raise click.BadParameter(f"{name!r} is not an account like anna@pve")
     return name
@@ -30,11 +31,11 @@ name_argument = click.argument("name", metavar="USER@REALM", callback=check_name
 @click.pass_obj
 def list_accounts(client: Client, output: str) -> None:
     """List the accounts with their roles."""
-    found = client.get("/api/accounts")["accounts"]
+    accounts = client.get("/api/accounts")["accounts"]
     if output == "json":
-        print_json(found)
+        print_json(accounts)
         return
-    rows = [(one["name"], one["role"]) for one in found]
+    rows = [(account["name"], account["role"]) for account in accounts]
     print_table(("account", "role"), rows, none="There are no accounts, because provd has no cluster")
 
 

@@ -1,4 +1,4 @@
-"""What a restored database needs that is not in a backup."""
+"""Finds what a restored database needs but a backup does not contain: images, server types and keys."""
 
 import os
 from collections.abc import Iterator
@@ -19,11 +19,14 @@ from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal, load_maste
 
 
 def find_missing(file: Path | None) -> list[str]:
-    """Each thing that is missing, with what to do. `file` is the configuration."""
+    """Return what this machine lacks after a restore of the database, each with what to do.
+
+    `file` is the configuration file.
+    """
     config = load_settings(file, os.environ)
     with open_state(config) as store:
         missing = list(_images(config, store))
-        for find in (_server_types, _sealing_key):
+        for find in (_server_types, _missing_sealing_key):
             try:
                 missing += find(config, store)
             except ConfigError as exc:
@@ -36,6 +39,7 @@ def find_missing(file: Path | None) -> list[str]:
 
 
 def _images(config: Config, store: Store) -> Iterator[str]:
+    """Yield a message for each image in the database whose files are missing or have a problem."""
     files = ImageFiles(config.paths.images_dir)
     for image in store.read(images.everything):
         if files.problem(image):
@@ -43,12 +47,17 @@ def _images(config: Config, store: Store) -> Iterator[str]:
 
 
 def _server_types(config: Config, store: Store) -> Iterator[str]:
+    """Yield a message if hosts in the database use server types that are not defined."""
     used = {host.server_type for host in store.read(hosts.everyone)}
     if unknown := sorted(used - open_server_types(config).current.keys()):
         yield f"the server types {', '.join(unknown)}. Restore {config.paths.server_types}."
 
 
-def _sealing_key(config: Config, store: Store) -> Iterator[str]:
+def _missing_sealing_key(config: Config, store: Store) -> Iterator[str]:
+    """Yield a message if the database key is missing, or does not decrypt the restored secrets.
+
+    Raises `ConfigError` if the credentials for the cluster are unreadable, or encrypted with another key.
+    """
     credentials, path = credentials_dir(os.environ), config.paths.state_dir / STATE_FILE_NAME
     if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
         yield (

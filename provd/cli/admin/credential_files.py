@@ -10,7 +10,7 @@ from provd.proxmox.credentials.files import credentials_dir, read_key, read_toke
 
 
 def check_credential_files(config: Config, environ: Mapping[str, str]) -> None:
-    """Raises `ConfigError` with a line for each file that this user cannot use."""
+    """Read each configured credential file, and raise `ConfigError` with a line for each unusable one."""
     section, directory = config.credentials, credentials_dir(environ)
     readers: list[Callable[[], object]] = [
         partial(read_credential, section.cluster_password_file, "cluster-password", directory),

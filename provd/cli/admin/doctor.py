@@ -16,7 +16,7 @@ from provd.web.deprecated.fields import findings
 from provd.web.fault_report import FILE_NAME
 
 REPORT_SECONDS = 60.0
-"""The doctor's checks take up to 20."""
+"""The read timeout for a fault report. The doctor's checks take up to 20 seconds."""
 
 
 @click.command()
@@ -59,13 +59,17 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
 
 
 def router_settings(client: Client, name: str) -> str:
+    """Return the PXE boot settings for the router `name`, and where to enter them.
+
+    Raises `Failed` for an unknown router.
+    """
     if client.is_offline:
         from provd.cli.offline import list_routers
 
         routers = list_routers(client.config_file)
     else:
         routers = client.get("/api/doctor/routers")["routers"]
-    known = {one["key"]: one for one in routers}
+    known = {router["key"]: router for router in routers}
     if name not in known:
         names = ", ".join(known) or "none, because provd's address on the LAN is unknown (pxe.interface)"
         raise Failed(f"Unknown router {name}. Available: {names}")
@@ -106,7 +110,7 @@ def report(client: Client, operation: str | None, output: Path | None, yes: bool
 
 
 def report_text(client: Client, operation: str | None) -> str:
-    """From the daemon, or else from this machine's files."""
+    """Return the text of a fault report: from the daemon, or else made from this machine's files."""
     if why := why_unavailable(client):
         from provd.cli.offline import fault_report
 
@@ -118,7 +122,10 @@ def report_text(client: Client, operation: str | None) -> str:
 
 
 def why_unavailable(client: Client) -> str:
-    """Empty if the daemon answers. Raises for that of another machine, whose files are not here."""
+    """Return why the local daemon cannot be used, or an empty text if the daemon responds.
+
+    For the daemon of another machine it raises the error instead, because its files are not here.
+    """
     try:
         if client.is_offline:
             return "provd is not running"

@@ -44,7 +44,10 @@ def login(url: str, with_token: bool, fingerprint: str | None, yes: bool) -> Non
 
 
 def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
-    """provd's own certificate in PEM, if the user trusts it. Empty: the system trusts the server already."""
+    """Return the server's certificate in PEM once the user has confirmed it, or it matches `expected`.
+
+    The result is empty if the system trusts the server already, or if the user accepts plain HTTP.
+    """
     address = urlsplit(url)
     if address.scheme not in ("http", "https") or not address.hostname:
         raise click.BadParameter(f"{url!r} is not an address like https://provd.lan:8080", param_hint="URL")
@@ -62,25 +65,26 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
         certificate = ssl.get_server_certificate(where, timeout=10)
     except OSError as exc:
         raise Unreachable(f"{url} does not answer: {exc}") from exc
-    found = sha256(ssl.PEM_cert_to_DER_cert(certificate)).digest().hex(":").upper()
+    actual = sha256(ssl.PEM_cert_to_DER_cert(certificate)).digest().hex(":").upper()
     if expected is None:
         click.echo(
             f"This machine does not trust the certificate of {url}. Compare its SHA-256 with the one that "
-            f"`provd sign-in` prints there:\n{found}",
+            f"`provd sign-in` prints there:\n{actual}",
             err=True,
         )
         if not sys.stdin.isatty():
             raise WrongUse("Confirm the certificate with --fingerprint")
         click.confirm("Is it the same?", abort=True, err=True)
-    elif not is_same(expected, found):
+    elif not is_same(expected, actual):
         raise Failed(
-            f"The certificate of {url} does not match --fingerprint: its SHA-256 is {found}. Someone may "
+            f"The certificate of {url} does not match --fingerprint: its SHA-256 is {actual}. Someone may "
             "intercept the connection"
         )
     return certificate
 
 
 def is_same(typed: str, found: str) -> bool:
+    """Whether a fingerprint that the user typed, in any accepted format, equals the actual one."""
     from provd.config.fields import fingerprint
 
     try:
@@ -90,6 +94,10 @@ def is_same(typed: str, found: str) -> bool:
 
 
 def ask_for_token(client: Client, url: str) -> str:
+    """Request a login, print its code, and wait until an admin allows it in the dashboard.
+
+    Returns the token.
+    """
     wanted: Json = client.post("/api/logins", {"name": f"{getpass.getuser()}@{socket.gethostname()}"[:60]})
     click.echo(f"Open {url}/access and allow the login with the code", err=True)
     click.echo(f"\n    {click.style(wanted['code'], bold=True)}\n", err=True)
@@ -101,6 +109,7 @@ def ask_for_token(client: Client, url: str) -> str:
 
 
 def save(saved: Json) -> None:
+    """Write the URL, token and certificate to the login file, which only this user can read."""
     file = login_file()
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with writing(file, ()) as target:

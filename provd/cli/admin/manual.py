@@ -1,4 +1,4 @@
-"""`provd manual`"""
+"""`provd manual`: lists, shows and searches the pages of the manual."""
 
 import click
 
@@ -18,7 +18,7 @@ def manual(page: str | None, query: str | None) -> None:
         print_matches(f"{query} {name}".strip())
     elif page is None:
         width = max(map(len, known))
-        click.echo("\n".join(f"{one.name:{width}}  {one.title}" for one in known.values()))
+        click.echo("\n".join(f"{entry.name:{width}}  {entry.title}" for entry in known.values()))
     elif found := known.get(MERGED.get(name, name).partition("#")[0]):
         click.echo_via_pager(found.text)
     else:
@@ -27,6 +27,10 @@ def manual(page: str | None, query: str | None) -> None:
 
 
 def print_matches(query: str) -> None:
+    """Search the manual, and print each matching section with an excerpt.
+
+    Raises `Failed` if there is none.
+    """
     from provd.admin.manual.search import search
 
     if not (matches := search(query)):

@@ -1,4 +1,4 @@
-"""`provd recovery`: copies of provd, the recovery key, and the takeover from a copy."""
+"""`provd recovery`: backups of provd, the recovery key, and the restore from such a backup."""
 
 import sys
 import time
@@ -170,6 +170,7 @@ def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
 
 
 def read_key(file: IO[bytes] | None) -> str:
+    """Return the recovery key from `file`. Without a file, prompt until the user enters a well-formed key."""
     if file is None:
         if not sys.stdin.isatty():
             raise WrongUse("Pass the recovery key with --key-file")
@@ -188,9 +189,13 @@ def read_key(file: IO[bytes] | None) -> str:
 
 
 def take_over(client: Client, request: Json, login: Json) -> None:
-    """Returns when provd runs with the state of the copy."""
+    """Restore provd from one of its backups, and wait until it runs with the restored state.
+
+    On a terminal, it offers to correct the login, and asks before this provd's own state is replaced.
+    """
 
     def send() -> Json:
+        """Post the restore request with the current login."""
         return dict(client.post(f"{PATH}/restore", {**request, "login": login or None}))
 
     try:
@@ -202,25 +207,29 @@ def take_over(client: Client, request: Json, login: Json) -> None:
         request = {**request, "replace": True}
         done = with_login(login, send)
     deadline = time.monotonic() + START_SECONDS
-    while (now := _status(client)) is None or now["recovered_at"] != done["recovered_at"]:
+    while (current := _status(client)) is None or current["recovered_at"] != done["recovered_at"]:
         if time.monotonic() > deadline:
             raise Failed(f"The copy is ready, but provd has not started with it. See `{log_command()}`")
         clock.sleep(0.2)
     click.echo(f"Recovered provd from the copy of {minute(done['taken_at'])} ({done['source']})", err=True)
     for note in done["notes"]:
         click.echo(f"- {note}", err=True)
-    if now["handover_owed"]:
+    if current["handover_owed"]:
         click.echo("provd locks the former one out next. `provd recovery status` shows when it has", err=True)
 
 
 def _status(client: Client) -> Json | None:
+    """Return the status of provd's own backups, or None while the daemon is unreachable."""
     with suppress(Unreachable):
         return dict(client.get(PATH))
     return None
 
 
 def print_others(found: Json) -> bool:
-    """Returns whether there are any."""
+    """Print the backups and the access that another provd has left in the cluster.
+
+    Returns whether there are any.
+    """
     if found["other_copies"]:
         click.echo(f"A former provd has left copies on {', '.join(found['other_copies'])}", err=True)
     if found["other_access"]:
@@ -229,12 +238,21 @@ def print_others(found: Json) -> bool:
 
 
 def show(found: Json, output: str = "table") -> None:
+    """Print the status of provd's own backups: where they are and how old.
+
+    Exits with 3 if there is a warning.
+    """
     if output == "json":
         print_json(found)
     else:
         rows = [
-            (one["name"], age(one["taken_at"]), "yes" if one["is_elsewhere"] else "no", one["problem"])
-            for one in found["places"]
+            (
+                place["name"],
+                age(place["taken_at"]),
+                "yes" if place["is_elsewhere"] else "no",
+                place["problem"],
+            )
+            for place in found["places"]
         ]
         none = "There is no copy yet" if found["on"] else "Copies are off"
         print_table(("place", "copy", "on another machine", "problem"), rows, none=none)
@@ -248,5 +266,6 @@ def show(found: Json, output: str = "table") -> None:
 
 
 def warn(sentences: list[str]) -> None:
+    """Print each sentence as a warning to stderr."""
     for sentence in sentences:
         click.secho(f"Warning: {sentence}", fg="yellow", err=True)

@@ -37,11 +37,14 @@ def settings() -> None:
 def show(client: Client, prefix: str, output: str) -> None:
     """List the settings, or those whose keys begin with PREFIX."""
     view = client.get(API)
-    found = [one for one in view["settings"] if one["key"].startswith(prefix)]
+    found = [setting for setting in view["settings"] if setting["key"].startswith(prefix)]
     if output == "json":
         print_json(found)
         return
-    rows = [(one["key"], one["file"] or one["source"], _shown(one["value"])) for one in found]
+    rows = [
+        (setting["key"], setting["file"] or setting["source"], _format_value(setting["value"]))
+        for setting in found
+    ]
     print_table(("key", "source", "value"), rows, none=f"No key begins with {prefix}")
     _report_pending(view)
 
@@ -92,9 +95,9 @@ def unset(client: Client, keys: tuple[str, ...]) -> None:
         unset_settings(client.config_file, keys)
         click.echo(done, err=True)
         return
-    for one in client.get(API)["settings"]:
-        if one["key"] in keys and one["file"]:
-            click.echo(f"{one['key']} is still set by {one['file']}", err=True)
+    for setting in client.get(API)["settings"]:
+        if setting["key"] in keys and setting["file"]:
+            click.echo(f"{setting['key']} is still set by {setting['file']}", err=True)
     _change(client, dict.fromkeys(keys), done)
 
 
@@ -124,11 +127,11 @@ def confirm_network(
 ) -> None:
     """Start to answer network boot requests. provd proposes what is not given."""
     view = client.get(API)
-    current = {one["key"]: one for one in view["settings"]}
+    current = {setting["key"]: setting for setting in view["settings"]}
     if file := current["pxe.enabled"]["file"]:
         raise Failed(f"Network boot is set by {file}. Change it there")
     interface = interface or view["proposal"].get("pxe.interface")
-    own: Json = next((one for one in view["addresses"] if one["interface"] == interface), {})
+    own: Json = next((address for address in view["addresses"] if address["interface"] == interface), {})
     chosen = {"interface": interface, "subnet": subnet or own.get("subnet"), "public_url": public_url}
     url = current[PUBLIC_URL]
     has_moved = view.get("public_url_outdated") and chosen["subnet"] == own.get("subnet")
@@ -181,17 +184,20 @@ def export(client: Client, file: str) -> None:
 
 
 def _change(client: Client, changes: Json, done: str) -> None:
+    """Send changed settings to the daemon, then print `done` and the settings that are not in effect yet."""
     view = client.request("PATCH", API, {"settings": changes})
     click.echo(done, err=True)
     _report_pending(view)
 
 
 def _report_pending(view: Json) -> None:
+    """Print the settings that are saved but not in effect yet, and what they wait for."""
     if view["pending"]:
         click.echo(f"Waiting for {view['waiting_for']}: {', '.join(view['pending'])}", err=True)
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
+    """Format a setting's value for a table cell. Lists are joined with commas, and None is empty."""
     if isinstance(value, list):
         return ", ".join(value)
     return "" if value is None else value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)

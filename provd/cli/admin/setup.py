@@ -1,4 +1,4 @@
-"""`provd setup`."""
+"""`provd setup`: installs, rolls back or removes the service on this machine."""
 
 import click
 

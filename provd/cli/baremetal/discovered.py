@@ -18,8 +18,9 @@ def machine() -> None:
 
 
 def waiting(client: Client) -> list[Json]:
-    found: list[Json] = client.get("/api/machines")["machines"]
-    return found
+    """Return the machines that wait for the user to confirm or dismiss them."""
+    machines: list[Json] = client.get("/api/machines")["machines"]
+    return machines
 
 
 @machine.command("list")
@@ -27,17 +28,17 @@ def waiting(client: Client) -> list[Json]:
 @click.pass_obj
 def list_machines(client: Client, output: str) -> None:
     """List machines that an operation asks you to confirm."""
-    found = waiting(client)
+    machines = waiting(client)
     if output == "json":
-        print_json(found)
+        print_json(machines)
         return
-    for one in found:
-        seen = one["machine"]
-        click.echo(f"{click.style(one['key'], bold=True)}  {one['hostname']} ({one['mac']})")
+    for pending in machines:
+        seen = pending["machine"]
+        click.echo(f"{click.style(pending['key'], bold=True)}  {pending['hostname']} ({pending['mac']})")
         click.echo(f"  {seen['model']}, serial number {seen['serial']}")
-        for part in (*seen["disks"], QUESTIONS.get(one["question"], "")):
+        for part in (*seen["disks"], QUESTIONS.get(pending["question"], "")):
             click.echo(f"  {part}")
-    if not found:
+    if not machines:
         click.echo("No machines are waiting for a decision", err=True)
 
 
@@ -49,11 +50,16 @@ def discovered(client: Client, output: str) -> None:
 
     To add one: provd host inspect MAC
     """
-    found = [one for one in client.get("/api/sightings")["sightings"] if not one["ignored"]]
+    sightings = [
+        sighting for sighting in client.get("/api/sightings")["sightings"] if not sighting["ignored"]
+    ]
     if output == "json":
-        print_json(found)
+        print_json(sightings)
         return
-    rows = [(one["mac"], one["vendor"], one["label"], age(one["last_seen"])) for one in found]
+    rows = [
+        (sighting["mac"], sighting["vendor"], sighting["label"], age(sighting["last_seen"]))
+        for sighting in sightings
+    ]
     print_table(
         ("mac", "vendor", "serial", "last seen"),
         rows,
@@ -78,7 +84,11 @@ def dismiss(client: Client, keys: tuple[str, ...]) -> None:
 
 
 def decide(client: Client, keys: tuple[str, ...], method: str, done: str) -> None:
-    hosts = {one["key"]: one for one in waiting(client)}
+    """Confirm (POST) or dismiss (DELETE) the waiting machines with these keys, and print `done` for each.
+
+    Raises `Failed` before any change if a key is unknown.
+    """
+    hosts = {machine["key"]: machine for machine in waiting(client)}
     if unknown := set(keys) - hosts.keys():
         raise Failed(f"Not waiting for a decision: {', '.join(sorted(unknown))}. See `provd machine list`")
     for key in keys:

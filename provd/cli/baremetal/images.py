@@ -39,14 +39,14 @@ def list_images(client: Client, output: str) -> None:
         return
     rows = [
         (
-            one["name"],
-            one["release"],
-            size(one["size"]),
-            minute(one["imported_at"]),
-            "yes" if one.get("proven_by") else "wrong result" if one.get("refuted_by") else "not yet",
-            "default" if one["is_default"] else "",
+            image["name"],
+            image["release"],
+            size(image["size"]),
+            minute(image["imported_at"]),
+            "yes" if image.get("proven_by") else "wrong result" if image.get("refuted_by") else "not yet",
+            "default" if image["is_default"] else "",
         )
-        for one in found["images"]
+        for image in found["images"]
     ]
     print_table(
         ("name", "release", "size", "imported", "installed here", ""),
@@ -56,7 +56,8 @@ def list_images(client: Client, output: str) -> None:
     if found["tools"]:
         click.echo()
         tools = [
-            (one["name"], one["kind"], size(one["size"]), minute(one["added_at"])) for one in found["tools"]
+            (tool["name"], tool["kind"], size(tool["size"]), minute(tool["added_at"]))
+            for tool in found["tools"]
         ]
         print_table(("tool", "kind", "size", "imported"), tools, none="")
     for problem in found["problems"]:
@@ -68,7 +69,7 @@ def list_images(client: Client, output: str) -> None:
 @click.option("--product", type=click.Choice([product.value for product in Product]), help="Default: pve.")
 @click.option(
     "--processor",
-    type=click.Choice([one.value for one in Processor]),
+    type=click.Choice([processor.value for processor in Processor]),
     help="Default: the cluster's, or amd64.",
 )
 @click.option("--sha256", metavar="HEX", help="The checksum of the file at a URL.")
@@ -94,14 +95,14 @@ def download(
     if only_list:
         rows = [
             (
-                one["product"],
-                one["release"],
-                "imported" if one["image"] else "",
-                one["recommended"] or "",
-                one["processor"],
+                iso["product"],
+                iso["release"],
+                "imported" if iso["image"] else "",
+                iso["recommended"] or "",
+                iso["processor"],
             )
-            for one in client.get("/api/images/mirror/isos")["isos"]
-            if product in (None, one["product"]) and processor in (None, one["processor"])
+            for iso in client.get("/api/images/mirror/isos")["isos"]
+            if product in (None, iso["product"]) and processor in (None, iso["processor"])
         ]
         print_table(
             ("product", "release", "", "recommended", "processor"), rows, none="The mirror has no such ISO"
@@ -161,11 +162,14 @@ def import_image(
 
 
 def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Json:
-    """Upload `file`, or the rest of it after an interruption."""
+    """Upload an image file in chunks, or its rest after an interruption, and return the finished upload."""
     length = file.stat().st_size
     wanted = {"name": file.name, "size": length, "sha256": sha256, "image_name": name}
     uploads = client.get("/api/images/uploads")["uploads"]
-    upload = next((one for one in uploads if not one["complete"] and wanted.items() <= one.items()), None)
+    upload = next(
+        (earlier for earlier in uploads if not earlier["complete"] and wanted.items() <= earlier.items()),
+        None,
+    )
     upload = upload or client.post("/api/images/uploads", wanted)
     with file.open("rb") as source, shown("Uploading") as progress:
         while not upload["complete"]:
@@ -179,7 +183,10 @@ def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Js
 
 
 def finish_job(client: Client, job_id: int, title: str) -> Json:
-    """Wait for the end of a download, import or check. Raises `Failed`."""
+    """Show a progress bar until a download, import or verification ends, and return the job.
+
+    Raises `Failed` unless it succeeds.
+    """
     with shown(title) as progress:
         job: Json
         while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":
@@ -235,7 +242,10 @@ def default(client: Client, name: str) -> None:
 
 @contextmanager
 def shown(title: str) -> Iterator[Progress]:
-    """A progress bar, on a terminal."""
+    """Yield a `Progress`, and draw it as a bar if stderr is a terminal.
+
+    Ctrl-C prints how to continue, and exits.
+    """
     progress = Progress()
     try:
         if not sys.stderr.isatty():
@@ -252,7 +262,7 @@ def shown(title: str) -> Iterator[Progress]:
 
 
 class Bar:
-    """Rich draws it again several times a second."""
+    """A progress bar with size, rate and remaining time. Rich redraws it several times a second."""
 
     def __init__(self, title: str, progress: Progress) -> None:
         self.title = title
@@ -262,11 +272,15 @@ class Bar:
         from rich.progress_bar import ProgressBar
         from rich.table import Table
 
-        now = self.progress
+        progress = self.progress
         grid = Table.grid(padding=(0, 1))
-        left = f"{duration(now.seconds_left)} left" if now.seconds_left is not None else ""
-        bar = ProgressBar(total=now.total or None, completed=now.done, width=40)
+        left = f"{duration(progress.seconds_left)} left" if progress.seconds_left is not None else ""
+        bar = ProgressBar(total=progress.total or None, completed=progress.done, width=40)
         grid.add_row(
-            self.title, bar, f"{size(now.done)} of {size(now.total)}", f"{size(int(now.rate))}/s", left
+            self.title,
+            bar,
+            f"{size(progress.done)} of {size(progress.total)}",
+            f"{size(int(progress.rate))}/s",
+            left,
         )
         return grid

@@ -54,7 +54,7 @@ def create(
 
     The first of HOSTS creates the cluster, then the others join it one at a time.
     """
-    ids = [client.host(one)["id"] for one in hosts]
+    ids = [client.host(host)["id"] for host in hosts]
     request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
     checked = check_hosts(client, "/api/cluster/create", request, verbose)
     request |= subscription_field(subscription, yes)
@@ -97,7 +97,7 @@ def renew(
     `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
     request = {
-        "hosts": [client.host(one)["id"] for one in hosts] or None,
+        "hosts": [client.host(host)["id"] for host in hosts] or None,
         "restart_guests": restart_guests,
         "window": window,
     }
@@ -137,29 +137,33 @@ def renewal(client: Client, action: str, host: str | None, output: str) -> None:
 
 
 def print_rollout(found: Json, output: str) -> None:
-    renewal = found["renewal"]
+    """Print the current or last rollout: the state of each host, and why it is paused or waits."""
+    rollout = found["renewal"]
     if output == "json":
-        print_json(renewal)
+        print_json(rollout)
         return
-    if renewal is None:
+    if rollout is None:
         click.echo("provd has not updated, restarted or rebuilt the cluster yet")
         return
-    click.echo(f"{renewal.get('kind', 'rebuild').capitalize()} of the cluster")
-    rows = [(one["hostname"], one["state"], one["operation_id"] or "") for one in renewal["hosts"]]
+    click.echo(f"{rollout.get('kind', 'rebuild').capitalize()} of the cluster")
+    rows = [(host["hostname"], host["state"], host["operation_id"] or "") for host in rollout["hosts"]]
     print_table(("host", "state", "operation"), rows, none="")
     for title, text in (
-        ("Paused", renewal["paused"]),
-        ("Waiting", renewal.get("waiting")),
-        ("Nodes start between", not renewal["ended_at"] and renewal["window"]),
-        ("Ended", renewal["ended_at"] and minute(renewal["ended_at"])),
-        ("Expected end", renewal["expected_end"] and minute(renewal["expected_end"])),
+        ("Paused", rollout["paused"]),
+        ("Waiting", rollout.get("waiting")),
+        ("Nodes start between", not rollout["ended_at"] and rollout["window"]),
+        ("Ended", rollout["ended_at"] and minute(rollout["ended_at"])),
+        ("Expected end", rollout["expected_end"] and minute(rollout["expected_end"])),
     ):
         if text:
             click.echo(f"{title}: {text}")
 
 
 def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json:
-    """Check hosts before all of them are erased. Raises `Blocked`."""
+    """Send a request that erases hosts as a dry run, print its findings, and return the response.
+
+    Raises `Blocked` if a host is blocked.
+    """
     checked: Json = client.post(path, request, dry_run="true")
     raise_if_blocked(checked["hosts"])
     print_findings(checked["hosts"], verbose)
@@ -167,11 +171,17 @@ def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json
 
 
 def confirm_erasure(checked: Json, question: str, yes: bool) -> None:
+    """Ask to confirm that the disks of the checked hosts are erased. With `yes`, only list them.
+
+    If these hosts are the whole cluster, the user has to type its name.
+    """
     reports = checked["hosts"]
     if yes:  # The question does not name the disks then.
         for report in reports:
             click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
-    erased = "; ".join(f"{', '.join(one['disks']) or 'the disk'} of {one['hostname']}" for one in reports)
+    erased = "; ".join(
+        f"{', '.join(report['disks']) or 'the disk'} of {report['hostname']}" for report in reports
+    )
     confirm(f"This erases {erased}. {question}", yes, name=checked.get("whole_cluster"))
 
 
@@ -192,14 +202,14 @@ def check(client: Client, output: str) -> None:
         if found["members"]:
             rows = [
                 (
-                    one["name"],
-                    one["address"] or "?",
-                    one["votes"],
-                    _presence(one, is_frozen=is_frozen),
-                    one["release"] or "?",
-                    (one["certificate_ends"] or "?")[:10],
+                    node["name"],
+                    node["address"] or "?",
+                    node["votes"],
+                    _node_state(node, is_frozen=is_frozen),
+                    node["release"] or "?",
+                    (node["certificate_ends"] or "?")[:10],
                 )
-                for one in found["members"]
+                for node in found["members"]
             ]
             click.echo(f"{found['name']}, checked via {found['asked']}\n")
             print_table(("node", "address", "votes", "state", "release", "certificate until"), rows, none="")
@@ -207,14 +217,15 @@ def check(client: Client, output: str) -> None:
             quorum = "quorate" if found["quorate"] else click.style("no quorum", fg="red")
             click.echo(f"\n{'' if is_frozen else votes}{quorum}\n")
         elif found["remembered"]:
-            names = ", ".join(f"{one['name']} ({one['address']})" for one in found["remembered"])
+            names = ", ".join(f"{node['name']} ({node['address']})" for node in found["remembered"])
             click.echo(f"Last known nodes: {names}\n")
         print_checks(found["checks"])
     if not found["healthy"]:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def _presence(node: Json, *, is_frozen: bool) -> str:
+def _node_state(node: Json, *, is_frozen: bool) -> str:
+    """Return a node's state for the table: online, offline, or unknown if `is_frozen`, and maintenance."""
     listed = "online" if node["online"] else click.style("offline", fg="red")
     return ("unknown" if is_frozen else listed) + (", maintenance" if node["maintenance"] else "")
 

@@ -90,16 +90,17 @@ def import_members(client: Client, server_type: str | None, output: str) -> None
     """
     imported = client.post("/api/cluster/import", {"server_type": server_type})
     print_nodes(imported, output)
-    if any(one["host_id"] is None for one in imported["members"]):
+    if any(node["host_id"] is None for node in imported["members"]):
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
 def print_nodes(imported: Json, output: str) -> None:
+    """Print the result of a cluster import: each node with its host ID, or why it was not imported."""
     if output == "json":
         print_json(imported)
         return
     rows = [
-        (one["name"], one["host_id"] or f"not imported: {one['problem'] or 'an operation is changing it'}")
-        for one in imported["members"]
+        (node["name"], node["host_id"] or f"not imported: {node['problem'] or 'an operation is changing it'}")
+        for node in imported["members"]
     ]
     print_table(("node", "host"), rows, none=f"No node was imported yet: {imported['problem']}")

@@ -1,4 +1,4 @@
-"""The commands for the guests that are servers."""
+"""`provd cluster servers`: the infrastructure guests, which the nodes depend on."""
 
 import click
 
@@ -66,21 +66,24 @@ def reset(client: Client, vmid: int, output: str) -> None:
 
 
 def print_servers(found: Json, output: str) -> None:
+    """Print the infrastructure guests with their roles, and the roles that the user has denied."""
     if output == "json":
         print_json(found)
         return
     rows = [
         (
-            f"{one['vmid']} {one['name']}",
-            one["role"],
-            one["storage"] or one["path"],
-            one["address"],
-            one["reason"],
+            f"{server['vmid']} {server['name']}",
+            server["role"],
+            server["storage"] or server["path"],
+            server["address"],
+            server["reason"],
         )
-        for one in found["servers"]
+        for server in found["servers"]
     ]
     rows += [
-        (one["vmid"], one["role"], "", "", "denied by you") for one in found["corrections"] if one["denied"]
+        (correction["vmid"], correction["role"], "", "", "denied by you")
+        for correction in found["corrections"]
+        if correction["denied"]
     ]
     none = "provd knows no guest that the nodes depend on. `provd cluster check` looks again."
     print_table(("guest", "role", "serves", "address", "reason"), rows, none=none)

@@ -14,6 +14,7 @@ CORRECTIONS = 3
 
 
 def login_options(command: Command) -> Command:
+    """Add the options of a root login: `--fingerprint`, `--password-file` and `--second-factor`."""
     fingerprint = click.option(
         "--fingerprint", help="SHA-256 of the node's certificate. Default: show it, and ask."
     )
@@ -26,7 +27,11 @@ def login_options(command: Command) -> Command:
 def ask_login(
     client: Client, address: str, fingerprint: str | None, password: str | None, second_factor: str | None
 ) -> Json:
-    """The fields of a request. It asks for those that are missing."""
+    """Return the request fields for a login as root@pam on a node.
+
+    Without a fingerprint, it fetches the node's, and asks to confirm it unless provd knows it. Without a
+    password, it prompts for one.
+    """
     if fingerprint is None:
         found = client.post(f"{PATH}/fingerprint", {"address": address})
         address, fingerprint = found["address"], found["fingerprint"]
@@ -42,6 +47,7 @@ def ask_login(
 
 
 def ask_password(given: str | None) -> str:
+    """Return `given`, or else prompt for the password of root@pam. Raises `WrongUse` without a terminal."""
     if given is not None:
         return given
     if not sys.stdin.isatty():
@@ -50,6 +56,10 @@ def ask_password(given: str | None) -> str:
 
 
 def confirm_fingerprint(address: str, fingerprint: str, advice: str) -> None:
+    """Show a certificate's fingerprint, and abort unless the user confirms it.
+
+    Raises `WrongUse` without a terminal.
+    """
     shown = f"The certificate of {address} has the fingerprint\n  {fingerprint}\n{advice}"
     if not sys.stdin.isatty():
         raise WrongUse(f"{shown} Then pass it with --fingerprint")
@@ -57,7 +67,11 @@ def confirm_fingerprint(address: str, fingerprint: str, advice: str) -> None:
 
 
 def with_login(login: Json, send: Callable[[], Json]) -> Json:
-    """Send a request that has `login`. On a terminal, correct the login and send it again."""
+    """Call `send`, whose request contains `login`, and return its response.
+
+    On a terminal, it prompts after a wrong password or a missing second factor, updates `login`, and tries
+    again, up to three times. Afterwards it removes the second factor from `login`.
+    """
     try:
         for _ in range(CORRECTIONS if sys.stdin.isatty() else 0):
             try:
@@ -66,7 +80,7 @@ def with_login(login: Json, send: Callable[[], Json]) -> Json:
                 if exc.field in ("password", "onto.password"):
                     click.echo(exc.message, err=True)
                     login["password"] = click.prompt("Password of root@pam", hide_input=True, err=True)
-                elif [one["path"] for one in exc.errors] == [["second_factor"]] and not login.get(
+                elif [error["path"] for error in exc.errors] == [["second_factor"]] and not login.get(
                     "second_factor"
                 ):
                     login["second_factor"] = click.prompt(exc.message, err=True)

@@ -35,32 +35,39 @@ def cluster_status(client: Client, output: str) -> None:
 
 
 def read_status(client: Client) -> Json:
-    """Unknown values are None."""
+    """Combine the last cluster check and the health of the nodes into the result of `provd cluster status`.
+
+    Unknown values are None.
+    """
     cluster, status = client.get("/api/cluster"), client.get("/api/status")
     health = status.get("health", {"nodes": [], "attention": []})  # An older daemon sends none.
-    watched = {one["node"]: one for one in health["nodes"]}
-    listed = {one["name"].lower(): one for one in cluster["members"]}
-    names = sorted({*watched, *listed} or {one["name"].lower() for one in cluster["remembered"]})
-    nodes = [_node(client, name, watched.get(name), listed.get(name, {})) for name in names]
+    watched = {node["node"]: node for node in health["nodes"]}
+    listed = {node["name"].lower(): node for node in cluster["members"]}
+    names = sorted({*watched, *listed} or {node["name"].lower() for node in cluster["remembered"]})
+    nodes = [_node_status(client, name, watched.get(name), listed.get(name, {})) for name in names]
     problems = [check for check in cluster["checks"] if check["result"] == "blocked"]
     is_frozen = cluster.get("frozen", False)
-    # The nodes are watched more often than the cluster is checked, so their news outdate its votes.
+    # The nodes are polled more often than the cluster is checked, so a change there outdates its votes.
     is_outdated = not is_frozen and any(
-        one["online"] != listed.get(name, {}).get("online", False) for name, one in watched.items()
+        node["online"] != listed.get(name, {}).get("online", False) for name, node in watched.items()
     )
-    is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
+    is_outdated |= bool(cluster["quorate"]) and any(
+        alert["name"] == "quorum" for alert in health["attention"]
+    )
     votes = ("quorate", "votes", "expected_votes", "quorum")
-    accepted = {(one["name"], one["subject"]) for one in health.get("accepted", ())}
+    accepted = {(alert["name"], alert["subject"]) for alert in health.get("accepted", ())}
     # Pools that were never read do not count: scripts expect 0 without an SSH key, and right after a join.
-    unwell = [
-        one for one in nodes if one["needs_attention"] or (one["status"] == "unknown" and not one["online"])
+    unhealthy = [
+        node
+        for node in nodes
+        if node["needs_attention"] or (node["status"] == "unknown" and not node["online"])
     ]
-    is_well = all((one["status"], one["node"]) in accepted for one in unwell)
-    is_urgent = any(one["urgent"] for one in health["attention"])
+    are_nodes_ok = all((node["status"], node["node"]) in accepted for node in unhealthy)
+    is_urgent = any(alert["urgent"] for alert in health["attention"])
     return {
         "known": bool(nodes or cluster["failure"]),
         "name": cluster["name"],
-        "healthy": bool(cluster["quorate"] and is_well and not (is_outdated or is_urgent or problems)),
+        "healthy": bool(cluster["quorate"] and are_nodes_ok and not (is_outdated or is_urgent or problems)),
         "checked_at": cluster["asked_at"],
         "checked_via": cluster["asked"],
         "failure": cluster["failure"] or None,
@@ -74,7 +81,11 @@ def read_status(client: Client) -> Json:
     }
 
 
-def _node(client: Client, name: str, health: Json | None, listed: Json) -> Json:
+def _node_status(client: Client, name: str, health: Json | None, listed: Json) -> Json:
+    """Return a node's entry of the status: its health, with its release, guests and update state added.
+
+    `health` is None if provd has not checked the node. `listed` is its entry in the last cluster check.
+    """
     health = health or {
         **dict.fromkeys(("host_id", "since", "online", "pending_updates", "settings_saved_at")),
         "node": name,
@@ -98,14 +109,19 @@ def _node(client: Client, name: str, health: Json | None, listed: Json) -> Json:
 
 
 def _print_status(found: Json) -> None:
+    """Print the cluster's status: a summary, the table of nodes, then alerts and problems, blockers first."""
     nodes = found["nodes"]
     via = f" via {found['checked_via']}" if found["checked_via"] else ""
-    lists = min((one["updates_checked_at"] for one in nodes if one["updates_checked_at"]), default=None)
+    updates_checked_at = min(
+        (node["updates_checked_at"] for node in nodes if node["updates_checked_at"]), default=None
+    )
     print_fields(
         {
             "cluster": found["name"] or "unknown",
             "quorum": _quorum(found),
-            "checked": age(found["checked_at"]) + via + (f"; updates {age(lists)}" if lists else ""),
+            "checked": age(found["checked_at"])
+            + via
+            + (f"; updates {age(updates_checked_at)}" if updates_checked_at else ""),
             "rollout": found["rollout"] and described(found["rollout"]),
         }
     )
@@ -114,14 +130,15 @@ def _print_status(found: Json) -> None:
         header = ("node", "health", "release", "guests", "updates", "settings saved")
         print_table(header, map(_row, nodes), none="")
         explain_unread(nodes)
-    explained = {one["name"].lower() for one in found["problems"]} & {"quorum", "qdevice", "support"}
-    attention = [_as_check(one) for one in found["attention"] if one["name"] not in explained]
+    explained = {problem["name"].lower() for problem in found["problems"]} & {"quorum", "qdevice", "support"}
+    attention = [_as_check(alert) for alert in found["attention"] if alert["name"] not in explained]
     if checks := [*attention, *found["problems"]]:
         click.echo()
-        print_checks(sorted(checks, key=lambda one: one["result"] != "blocked"))
+        print_checks(sorted(checks, key=lambda check: check["result"] != "blocked"))
 
 
 def _quorum(found: Json) -> str:
+    """Describe the quorum: yes or no with the votes, or unknown with the reason."""
     if found["quorate"] is False and found["votes"] is None:
         return click.style("no", fg="red")
     if found["quorate"] is not None:
@@ -137,8 +154,9 @@ def _quorum(found: Json) -> str:
 
 
 def _row(node: Json) -> tuple[str, ...]:
+    """Return a node's table row: name, health, release, guests, updates and configuration backup age."""
     guests = node["guests"]
-    running = sum(one["status"] == "running" for one in guests or ())
+    running = sum(guest["status"] == "running" for guest in guests or ())
     if not guests:
         counts = "?" if guests is None else "none"
     else:
@@ -153,12 +171,16 @@ def _row(node: Json) -> tuple[str, ...]:
     )
 
 
-def _as_check(concern: Json) -> Json:
-    action = concern["action"]
+def _as_check(alert: Json) -> Json:
+    """Convert an alert to a check for `print_checks`.
+
+    An urgent alert counts as blocked, others as warnings.
+    """
+    action = alert["action"]
     return {
-        "name": concern["name"],
-        "result": "blocked" if concern["urgent"] else "warning",
-        "message": concern["message"],
+        "name": alert["name"],
+        "result": "blocked" if alert["urgent"] else "warning",
+        "message": alert["message"],
         "evidence": "",
-        "advice": f"{concern['advice']} Run `{action['command']}`.".lstrip(),
+        "advice": f"{alert['advice']} Run `{action['command']}`.".lstrip(),
     }

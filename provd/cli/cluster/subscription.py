@@ -14,7 +14,10 @@ subscription_option = click.option(
 
 
 def subscription_field(given: bool | None, yes: bool) -> Json:
-    """It is left out for the default, because an older daemon refuses it."""
+    """Return the request field for a Proxmox subscription. If no option was given, ask on a terminal.
+
+    Without a subscription the result is empty, because an older daemon refuses the field.
+    """
     if given is None and not yes and sys.stdin.isatty():
         question = "Do you have a Proxmox subscription? If not, the nodes get the repository no-subscription."
         given = click.confirm(question, err=True)

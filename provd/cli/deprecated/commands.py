@@ -13,13 +13,17 @@ from provd.cli.errors import Blocked
 Callback = Callable[..., None]
 
 DEFAULT_DATABASE = DEFAULT_STATE / "provd.db"
-"""An installation without a configuration has only this."""
+"""The database that marks an installation without a configuration file."""
 
 
 def wrap(command: click.Command, path: str) -> None:
-    """`path` has the words of the command, such as `token list`."""
+    """Wrap a command's callback with the deprecated behaviour that applies to it, if there is any.
+
+    `path` has the words of the command, such as `token list`.
+    """
 
     def add(wrapper: Callback, *paths: str) -> None:
+        """Put `wrapper` around the callback if the command is one of `paths`."""
         if path in paths:
             command.callback = partial(wrapper, command.callback)
 
@@ -31,6 +35,7 @@ def wrap(command: click.Command, path: str) -> None:
 
 
 def _without_daemon(run: Callback, /, **arguments: object) -> None:
+    """Run a command, and use `OfflineClient` for it if provd is installed here but not running."""
     context = click.get_current_context()
     client: Client = context.obj
     files = [client.config_file] if client.config_file else [DEFAULT_CONFIG, DEFAULT_DATABASE]
@@ -43,6 +48,7 @@ def _without_daemon(run: Callback, /, **arguments: object) -> None:
 
 
 def _ask_only_on_terminal(run: Callback, /, yes: bool, **arguments: object) -> None:
+    """Run a command, and assume `--yes` with a deprecation notice if there is no terminal to ask on."""
     if not yes and not sys.stdin.isatty():
         click.echo("Deprecated: scripts should confirm this with --yes", err=True)
         yes = True
@@ -50,6 +56,7 @@ def _ask_only_on_terminal(run: Callback, /, yes: bool, **arguments: object) -> N
 
 
 def _explain_exit_code(run: Callback, /, **arguments: object) -> None:
+    """Run a command. If it exits with 3, tell a script for provd 0.1 that this code was 1 there."""
     try:
         run(**arguments)
     except click.exceptions.Exit as exc:
@@ -59,5 +66,5 @@ def _explain_exit_code(run: Callback, /, **arguments: object) -> None:
 
 
 def _is_script_for_first_release() -> bool:
-    """Whether it uses a spelling that only provd 0.1 has documented."""
+    """Whether the command line uses `rehearse` or `--json`, which only provd 0.1 has documented."""
     return click.get_current_context().info_name == "rehearse" or "--json" in sys.argv

@@ -34,13 +34,22 @@ BY = "the command line"
 
 
 class OfflineClient(Client):
-    """Opens the state directory for each request. It resumes no operation."""
+    """A client that handles requests in this process, without a daemon.
+
+    It opens the state directory for each request, and resumes no operation.
+    """
 
     def request(self, method: str, path: str, body: object = None, /, **query: object) -> Any:
+        """Handle an API request in this process instead of sending it. Query parameters are ignored."""
         subject, *rest = path.partition("?")[0].removeprefix("/api/").split("/")
         return trio.run(self._answer, subject, [method, *rest], body)
 
     async def _answer(self, subject: str, request: list[str], body: Any) -> object:
+        """Open the state that a request needs, and pass it to the handler for tokens, images, cluster or
+        hosts.
+
+        `request` has the HTTP method, then the parts of the path after `subject`.
+        """
         config = load_settings(self.config_file, os.environ)
         if subject in ("tokens", "images"):  # These need neither the sealing key nor credentials.
             with open_state(config) as store:
@@ -56,10 +65,11 @@ class OfflineClient(Client):
 
 
 async def _tokens(fleet: Fleet, request: list[str], body: Json) -> object:
+    """Handle a request to list, create or revoke API tokens, and return what the API would."""
     known = auth.list_tokens(fleet.store)
     match request:
         case ["GET"]:
-            return {"tokens": [token_view(one) for one in known]}
+            return {"tokens": [token_view(token) for token in known]}
         case ["POST"]:
             lifetime = timedelta(hours=body["hours"]) if body["hours"] else None
             token = await auth.create_token(
@@ -67,15 +77,16 @@ async def _tokens(fleet: Fleet, request: list[str], body: Json) -> object:
             )
             return {"token": token.reveal()}
         case ["DELETE", number]:
-            await auth.revoke_token(fleet, next(one.name for one in known if one.id == int(number)), BY)
+            await auth.revoke_token(fleet, next(token.name for token in known if token.id == int(number)), BY)
             return None
     raise _unknown(request)
 
 
 async def _images(library: ImageLibrary, request: list[str]) -> object:
+    """Handle a request to list images, or to verify, remove or make one the default, as the API would."""
     match request:
         case ["GET"]:
-            images = [image_view(one) for one in library.everything()]
+            images = [image_view(image) for image in library.everything()]
             return {"images": images, "tools": all_tools(library.tools), "problems": library.problems()}
         case ["POST", name, "default"]:
             return image_view(await library.set_default(name, BY))
@@ -91,6 +102,7 @@ async def _images(library: ImageLibrary, request: list[str]) -> object:
 
 
 async def _cluster(parts: Parts, request: list[str]) -> object:
+    """Handle a request to check the cluster or to forget a node, and return what the API would."""
     match request:
         case ["POST"]:
             await parts.cluster_monitor.look(check_ssh=True)
@@ -102,9 +114,13 @@ async def _cluster(parts: Parts, request: list[str]) -> object:
 
 
 async def _hosts(parts: Parts, request: list[str], body: Json) -> object:
+    """Handle a request to list the hosts or to run the checks of a rebuild, and return what the API would."""
     match request:
         case ["GET"]:
-            return {"hosts": [one_host(parts, one) for one in parts.store.read(hosts.everyone)], "next": None}
+            return {
+                "hosts": [one_host(parts, host) for host in parts.store.read(hosts.everyone)],
+                "next": None,
+            }
         case ["POST", number, "rebuild"]:  # This is always a dry run.
             wanted = parse_body(RebuildRequest, json.dumps(body).encode())
             return fields.preflight(
@@ -114,4 +130,5 @@ async def _hosts(parts: Parts, request: list[str], body: Json) -> object:
 
 
 def _unknown(request: list[str]) -> NotFound:
+    """Return the error for a request that is not supported without the daemon."""
     return NotFound(f"{'/'.join(request[1:])} not found")

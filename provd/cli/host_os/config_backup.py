@@ -1,4 +1,4 @@
-"""The command for the saved settings of a host."""
+"""`provd host saved-settings`: the configuration backups of a host."""
 
 import click
 
@@ -21,21 +21,23 @@ def snapshots(client: Client, host: str, take: bool, output: str) -> None:
         return
     rows = [
         (
-            one["id"],
-            minute(one["taken_at"]),
-            "; ".join(one["changes"]) or f"for operation {one['operation_id']}",
+            backup["id"],
+            minute(backup["taken_at"]),
+            "; ".join(backup["changes"]) or f"for operation {backup['operation_id']}",
         )
-        for one in found["snapshots"]
+        for backup in found["snapshots"]
     ]
     print_table(("id", "saved", "changes"), rows, none="There are no saved settings yet.")
-    for one in found["snapshots"]:
-        if one["lost"]:
-            lost = listed(one["lost"])
-            click.echo(f"Warning: the saved settings {one['id']} have lost essential files: {lost}", err=True)
-        if one.get("half_restored"):
-            click.echo(f"The saved settings {one['id']} are of a half-restored system.", err=True)
-        if one["damaged"]:
-            click.echo(f"Warning: the saved settings {one['id']} are damaged.", err=True)
+    for backup in found["snapshots"]:
+        if backup["lost"]:
+            lost = listed(backup["lost"])
+            click.echo(
+                f"Warning: the saved settings {backup['id']} have lost essential files: {lost}", err=True
+            )
+        if backup.get("half_restored"):
+            click.echo(f"The saved settings {backup['id']} are of a half-restored system.", err=True)
+        if backup["damaged"]:
+            click.echo(f"Warning: the saved settings {backup['id']} are damaged.", err=True)
     if found["checked_at"]:
         click.echo(f"Last compared with the host {age(found['checked_at'])}.", err=True)
     if found["error"]:

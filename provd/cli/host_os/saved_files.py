@@ -1,4 +1,4 @@
-"""The command for the files in the archives and saved settings of a host."""
+"""`provd host files`: the files in the archives and configuration backups of a host."""
 
 import os
 import shlex
@@ -26,7 +26,7 @@ from provd.domain.text.labels import source_label
 from provd.domain.text.wording import size
 
 VERIFY_SECONDS = 900.0
-"""provd reads all of a download before it sends the first byte."""
+"""The read timeout of a download. provd reads all of it before it sends the first byte."""
 
 
 @click.command()
@@ -73,7 +73,7 @@ def files(
         raise WrongUse("Give the PATH of a file or folder, such as /etc/hosts")
     api = f"/api/hosts/{client.host(host)['id']}/files"
     wanted = f"/{escaped(unescaped(path or ''))}"
-    source, against = (one and _named(client, api, one) for one in (source, against))
+    source, against = (text and _named(client, api, text) for text in (source, against))
     if diff:
         found, show = (
             client.get(f"{api}/changes", path=wanted, source=source, against=against),
@@ -105,47 +105,57 @@ def files(
 
 
 def _named(client: Client, api: str, text: str) -> str:
-    """A number is the ID of saved settings. A day means the last ones until its end, in local time."""
+    """Convert the value of `--from` or `--against` to the name of an archive or configuration backup.
+
+    A number is the ID of a configuration backup. A day means the last one until its end, in local time, and
+    raises `Failed` if there is none. Other text is returned unchanged.
+    """
     if text.isdecimal():
         return f"settings-{text}"
     try:
         day = date.fromisoformat(text)
     except ValueError:
         return text
-    for one in client.get(f"{api}/sources")["sources"]:
-        if one["kind"] == "snapshot" and datetime.fromisoformat(one["taken_at"]).astimezone().date() <= day:
-            return _name(one)
+    for source in client.get(f"{api}/sources")["sources"]:
+        if (
+            source["kind"] == "snapshot"
+            and datetime.fromisoformat(source["taken_at"]).astimezone().date() <= day
+        ):
+            return _name(source)
     raise Failed(f"provd has no saved settings of {day} or before")
 
 
 def _name(source: Json) -> str:
+    """Return the name by which users know an archive or configuration backup, such as `settings-12`."""
     return source_label(source["name"])
 
 
 def _origin(source: Json) -> str:
+    """Return the name of an archive or configuration backup with the time at which it was made."""
     return f"{_name(source)} of {minute(source['taken_at'])}"
 
 
 def _print_sources(found: Json) -> None:
+    """Print the table of a host's archives and configuration backups, and warn about damaged ones."""
     rows = [
         (
-            _name(one),
-            minute(one["taken_at"]),
-            f"operation {one['operation_id']}" if one["operation_id"] else "",
+            _name(source),
+            minute(source["taken_at"]),
+            f"operation {source['operation_id']}" if source["operation_id"] else "",
             *(
-                (one["files"], size(one["size"]), minute(one["expires_at"]))
-                if one["expires_at"]
+                (source["files"], size(source["size"]), minute(source["expires_at"]))
+                if source["expires_at"]
                 else [""] * 3
             ),
         )
-        for one in found["sources"]
+        for source in found["sources"]
     ]
     print_table(
         ("source", "saved", "for", "files", "size", "expires"), rows, none="There are no saved files."
     )
-    for one in found["sources"]:
-        if one["damaged"]:
-            click.echo(f"Warning: {_name(one)} is damaged.", err=True)
+    for source in found["sources"]:
+        if source["damaged"]:
+            click.echo(f"Warning: {_name(source)} is damaged.", err=True)
     if found["error"]:
         click.echo(f"Warning: the archives cannot be listed: {found['error']}", err=True)
     if rows:
@@ -153,13 +163,17 @@ def _print_sources(found: Json) -> None:
 
 
 def _print_matches(client: Client, api: str, host: str, name: str, source: str | None) -> bool:
-    """False: there are none."""
+    """Search the saved files for `name`, and print the matches with a download command.
+
+    Returns whether there are any.
+    """
     try:
         found = client.get(f"{api}/search", name=name, source=source)
     except Failed:  # There is no such source, or the daemon is older.
         return False
     rows = [
-        (one["path"], minute(one["source"]["taken_at"]), _name(one["source"])) for one in found["matches"]
+        (match["path"], minute(match["source"]["taken_at"]), _name(match["source"]))
+        for match in found["matches"]
     ]
     if not rows:
         return False
@@ -176,17 +190,18 @@ def _print_matches(client: Client, api: str, host: str, name: str, source: str |
 
 
 def _print_listing(found: Json) -> None:
+    """Print the entries of a saved folder, or a single file, like `ls -l`, and name their source."""
     is_folder = found["entry"]["type"] == "folder"
     rows = [
         (
-            one["mode"] or "",
-            one["owner"] or "",
-            size(one["size"]),
-            one["files"] if one["type"] == "folder" else "",
-            minute(one["modified_at"]) if one["modified_at"] else "",
-            one["name"] + {"folder": "/", "link": f" -> {one['link']}", "file": ""}[one["type"]],
+            entry["mode"] or "",
+            entry["owner"] or "",
+            size(entry["size"]),
+            entry["files"] if entry["type"] == "folder" else "",
+            minute(entry["modified_at"]) if entry["modified_at"] else "",
+            entry["name"] + {"folder": "/", "link": f" -> {entry['link']}", "file": ""}[entry["type"]],
         )
-        for one in (found["entries"] if is_folder else [found["entry"]])
+        for entry in (found["entries"] if is_folder else [found["entry"]])
     ]
     print_table(("mode", "owner", "size", "files", "modified", "name"), rows, none="The folder is empty.")
     if found["next"]:
@@ -196,19 +211,22 @@ def _print_listing(found: Json) -> None:
 
 
 def _print_saved(found: Json) -> None:
+    """Print which path was downloaded to which file, and the other sources that have it."""
     what = f"{found['entry']['path']} from {_origin(found['source'])}"
     click.echo(f"Saved {what} to {shlex.quote(found['file'])}", err=True)
     _print_others(found)
 
 
 def _print_others(found: Json) -> None:
-    for one in found["others"]:
-        entry, name = one["entry"], _name(one["source"])
+    """Print the other archives and configuration backups that have a version of the path."""
+    for other in found["others"]:
+        entry, name = other["entry"], _name(other["source"])
         what = f"{entry['files']} files there" if entry["type"] == "folder" else "another version"
-        click.echo(f"{_origin(one['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
+        click.echo(f"{_origin(other['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
 
 
 def _print_changes(found: Json) -> None:
+    """Print the diff between two saved versions of a file, or that there is no earlier version."""
     if found["against"] is None:
         click.echo(f"There is no version before {_origin(found['source'])} to compare with.", err=True)
         return
@@ -218,10 +236,14 @@ def _print_changes(found: Json) -> None:
 
 
 def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bool) -> Path | None:
-    """The file gets its name only when it is complete. None: it went to stdout."""
+    """Download a saved file, or a folder as tar.gz, to `to`. Returns the local path, or None for stdout.
+
+    It asks before it overwrites a file. The file gets its name only when it is complete.
+    """
     entry, source = found["entry"], found["source"]["name"]
 
     def receive(target: IO[bytes]) -> None:
+        """Stream the download into `target`. Raises `Unreachable` if it is incomplete."""
         try:
             with client.stream(f"{api}/download", VERIFY_SECONDS, path=entry["path"], source=source) as got:
                 target.writelines(got.iter_bytes())

@@ -1,4 +1,4 @@
-"""`provd host edit`."""
+"""`provd host edit`: changes the name, type, address or disks of a registered host."""
 
 import click
 
@@ -61,4 +61,5 @@ def edit(
 
 
 def _given(**values: str | None) -> Json:
+    """Return the keyword arguments that are not None."""
     return {name: value for name, value in values.items() if value is not None}

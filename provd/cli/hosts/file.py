@@ -47,14 +47,14 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     except WrongUse as exc:
         if not exc.errors:
             raise
-        errors = [(tuple(one["path"]), one["detail"]) for one in exc.errors]
+        errors = [(tuple(error["path"]), error["detail"]) for error in exc.errors]
         raise ConfigError(document.explain(errors, HostsFile)) from exc
     if output == "json":
         print_json(plan)
     else:
         print_plan(plan, file.name)
     if problems := [change for change in plan["changes"] if change["problem"]]:
-        checks = [check_view(blocked(one["hostname"], one["problem"])) for one in problems]
+        checks = [check_view(blocked(change["hostname"], change["problem"])) for change in problems]
         raise Blocked("Nothing has changed, because not all changes are possible", checks)
     if not plan["changes"]:
         return
@@ -66,6 +66,7 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
 
 
 def print_plan(plan: Json, file: str) -> None:
+    """Print the changes that `provd apply` would make, and the hosts that are not in the file."""
     rows = [row for change in plan["changes"] for row in rows_of(change)]
     print_table(("host", "setting", "now", "new"), rows, none=f"All hosts are as defined in {file}")
     if plan["unlisted"]:
@@ -73,7 +74,10 @@ def print_plan(plan: Json, file: str) -> None:
 
 
 def rows_of(change: Json) -> Iterator[tuple[str, str, str, str]]:
-    """The name of the host is in the first row only."""
+    """Yield a table row for each changed setting of a host, with its old and new value.
+
+    The name of the host is in the first row only.
+    """
     host = (
         click.style(f"+ {change['hostname']}", fg="green") if change["is_new"] else f"~ {change['hostname']}"
     )
@@ -83,6 +87,7 @@ def rows_of(change: Json) -> Iterator[tuple[str, str, str, str]]:
 
 
 def text_of(value: object) -> str:
+    """Format a JSON value for a table cell. None is `-`, and lists are joined with commas."""
     match value:
         case None:
             return "-"

@@ -43,16 +43,16 @@ def list_hosts(client: Client, output: str) -> None:
         return
     rows = [
         (
-            one["hostname"],
-            styled_state(one["state"]),
-            age(one["state_since"]),
-            one["server_type"],
-            one["mac"],
-            one["ip"] or "",
-            click.style(attention_word(one), fg="yellow"),
-            styled_health(one.get("health")),
+            host["hostname"],
+            styled_state(host["state"]),
+            age(host["state_since"]),
+            host["server_type"],
+            host["mac"],
+            host["ip"] or "",
+            click.style(attention_word(host), fg="yellow"),
+            styled_health(host.get("health")),
         )
-        for one in hosts
+        for host in hosts
     ]
     print_table(
         ("name", "state", "since", "type", "mac", "address", "attention", "health"),
@@ -97,14 +97,22 @@ def show(client: Client, host: str, output: str) -> None:
     if found["builds"]:
         click.echo()
         rows = [
-            (one["id"], kind_of(one), one["outcome"] or "running", minute(one["started_at"]))
-            for one in found["builds"]
+            (
+                operation["id"],
+                kind_of(operation),
+                operation["outcome"] or "running",
+                minute(operation["started_at"]),
+            )
+            for operation in found["builds"]
         ]
         print_table(("operation", "kind", "outcome", "started"), rows, none="")
 
 
 def running_system(client: Client, found: Json) -> Json:
-    """Empty if provd knows none, or is too old to tell."""
+    """Return what provd knows about the system on a host, such as its address, release and guests.
+
+    The result is empty if provd knows none, or if the daemon is too old to tell.
+    """
     try:
         return client.get(f"/api/hosts/{found['id']}/system")["system"] or {}
     except Failed:
@@ -112,6 +120,7 @@ def running_system(client: Client, found: Json) -> Json:
 
 
 def described_guest(guest: Json) -> str:
+    """Return a guest's ID, name and status, like `100 web (running)`."""
     return f"{guest['vmid']} {guest['name']} ({guest['status']})"
 
 
@@ -128,22 +137,24 @@ def hardware(client: Client, host: str, output: str) -> None:
     if not found:
         click.echo("Unknown until the host has been installed", err=True)
         return
-    now = found[0]
+    latest = found[0]
     print_fields(
         {
-            "model": now["product"],
-            "memory": size(now["memory_mib"] << 20) if now["memory_mib"] else "",
-            "processor": now["processor"],
-            "firmware": now["firmware"],
-            "reported": minute(now["last_at"]),
+            "model": latest["product"],
+            "memory": size(latest["memory_mib"] << 20) if latest["memory_mib"] else "",
+            "processor": latest["processor"],
+            "firmware": latest["firmware"],
+            "reported": minute(latest["last_at"]),
         }
     )
     click.echo()
-    disks = [(one["device"], one["model"], one["serial"], one["firmware"]) for one in now["disks"]]
+    disks = [(disk["device"], disk["model"], disk["serial"], disk["firmware"]) for disk in latest["disks"]]
     print_table(("disk", "model", "serial number", "firmware"), disks, none="The disks are unknown")
     click.echo()
-    print_table(("network card", "mac"), [(one["name"], one["mac"]) for one in now["network_cards"]], none="")
-    if changes := [(minute(one["first_at"]), change) for one in found for change in one["changes"]]:
+    print_table(
+        ("network card", "mac"), [(nic["name"], nic["mac"]) for nic in latest["network_cards"]], none=""
+    )
+    if changes := [(minute(report["first_at"]), change) for report in found for change in report["changes"]]:
         click.echo()
         print_table(("since", "change"), changes, none="")
 
@@ -174,7 +185,7 @@ def add(
     Nothing changes on the machine. For one that has booted from the network, use `provd host inspect`.
     """
     if server_type is None:
-        types = [one["key"] for one in client.get("/api/server-types")["server_types"]]
+        types = [entry["key"] for entry in client.get("/api/server-types")["server_types"]]
         if len(types) != 1:
             raise WrongUse(f"Choose a server type with --type: {', '.join(types) or 'none is defined yet'}")
         [server_type] = types

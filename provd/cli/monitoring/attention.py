@@ -1,4 +1,4 @@
-"""`provd attention`: what needs a person, and what the owner has accepted."""
+"""`provd attention`: lists, accepts and reopens alerts."""
 
 import click
 
@@ -17,11 +17,11 @@ def attention() -> None:
 def list_concerns(client: Client, output: str) -> None:
     """List the open and the accepted conditions, with their IDs."""
     health = client.get("/api/health")
-    found = [*health["attention"], *health.get("accepted", ())]
+    alerts = [*health["attention"], *health.get("accepted", ())]
     if output == "json":
-        print_json(found)
+        print_json(alerts)
     else:
-        click.echo("\n\n".join(map(_described, found)) or "Nothing needs attention")
+        click.echo("\n\n".join(map(_format_alert, alerts)) or "Nothing needs attention")
 
 
 @attention.command()
@@ -42,10 +42,13 @@ def reopen(client: Client, concern: str) -> None:
     click.echo(f"{concern} is no longer accepted", err=True)
 
 
-def _described(one: Json) -> str:
-    """An older daemon sends neither IDs nor acceptances."""
-    state = "open, can be accepted" if one.get("can_accept") else "open"
-    if accepted := one.get("accepted"):
+def _format_alert(alert: Json) -> str:
+    """Format an alert in three lines: its ID and state, its message, and what to do.
+
+    An older daemon sends neither IDs nor acceptances.
+    """
+    state = "open, can be accepted" if alert.get("can_accept") else "open"
+    if accepted := alert.get("accepted"):
         state = f"accepted by {accepted['by']}, {age(accepted['at'])}"
-    remedy = f"{one['advice']} Run `{one['action']['command']}`.".lstrip()
-    return f"{one.get('id', one['name'])} ({state})\n  {one['message']}\n  {remedy}"
+    remedy = f"{alert['advice']} Run `{alert['action']['command']}`.".lstrip()
+    return f"{alert.get('id', alert['name'])} ({state})\n  {alert['message']}\n  {remedy}"

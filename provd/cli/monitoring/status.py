@@ -1,4 +1,4 @@
-"""`provd status`."""
+"""`provd status`: an overview of the daemon, the nodes, running operations and problems."""
 
 from contextlib import suppress
 
@@ -35,11 +35,11 @@ def status(client: Client, output: str) -> None:
     else:
         hosts = ", ".join(f"{count} {named_state(state)}" for state, count in found["hosts"].items() if count)
         nodes = found.get("health", {}).get("nodes", ())
-        if offline := sum(1 for one in nodes if one["host_id"] and one["status"] == "offline"):
+        if offline := sum(1 for node in nodes if node["host_id"] and node["status"] == "offline"):
             hosts += f"; {offline} of them offline"
         attention = found.get("health", {}).get("attention", ())
         guide = first_steps(client)
-        step = None if any(one["urgent"] for one in attention) else guide.get("next")
+        step = None if any(alert["urgent"] for alert in attention) else guide.get("next")
         print_fields(
             {
                 "provd": f"{found['version']} at {client.place}",
@@ -48,8 +48,8 @@ def status(client: Client, output: str) -> None:
                 "next step": f"{step['title']}: {step['command']}" if step else "",
                 "network boot": POSTPONED if guide.get("postponed") else "",
                 "forecast": _risks(forecast) if (forecast := found.get("forecast")) else "",
-                "accepted": ", ".join(one["id"] for one in found.get("health", {}).get("accepted", ())),
-                "rollout": described(renewal) if (renewal := found.get("renewal")) else "",
+                "accepted": ", ".join(alert["id"] for alert in found.get("health", {}).get("accepted", ())),
+                "rollout": described(rollout) if (rollout := found.get("renewal")) else "",
             }
         )
         if nodes:
@@ -59,36 +59,42 @@ def status(client: Client, output: str) -> None:
         if found["operations"]:
             click.echo()
             rows = [
-                (one["id"], kind_of(one), one["hostname"], one["paused"] or "running")
-                for one in found["operations"]
+                (operation["id"], kind_of(operation), operation["hostname"], operation["paused"] or "running")
+                for operation in found["operations"]
             ]
             print_table(("operation", "kind", "host", "state"), rows, none="")
         if found["problems"]:
             click.echo()
             print_checks(found["problems"])
-        if lasting := [one["id"] for one in attention if one.get("can_accept")]:
+        if lasting := [alert["id"] for alert in attention if alert.get("can_accept")]:
             click.echo(f"\nTo live with a condition: provd attention accept ID\nIDs: {', '.join(lasting)}")
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
 def explain_unread(nodes: list[Json]) -> None:
-    """No concern says why these are unknown: they are new, or provd has no SSH key."""
-    quiet = [one for one in nodes if one["online"] and not one["needs_attention"]]
-    if names := [one["node"] for one in quiet if one["status"] == "unknown"]:
+    """Print a hint for online nodes whose health is unknown because their pools were never read.
+
+    No alert explains this: they are new, or provd has no SSH key.
+    """
+    quiet = [node for node in nodes if node["online"] and not node["needs_attention"]]
+    if names := [node["node"] for node in quiet if node["status"] == "unknown"]:
         click.echo("\n" + UNREAD.format(", ".join(names)))
 
 
 def _risks(forecast: Json) -> str:
+    """Return the summary of the recovery forecast, with a hint if nodes are at risk or unchecked."""
     advice = ". See `provd recovery check`" if forecast["at_risk"] or forecast["unchecked"] else ""
     return f"{forecast['message']}{advice}"
 
 
 def _node_row(node: Json) -> tuple[str, ...]:
+    """Return a node's table row: name, health, pending updates, and the age of its configuration backup."""
     return node["node"], styled_health(node), pending_words(node), age(node["settings_saved_at"])
 
 
 def pending_words(node: Json) -> str:
+    """Describe a node's pending updates: number, any problem, a pinned kernel, and the need to reboot."""
     pending = node["pending_updates"]
     updates = "unknown" if pending is None else str(pending or "none")
     if node.get("support_ended") or node.get("updates_obstacle"):
@@ -102,14 +108,17 @@ def pending_words(node: Json) -> str:
 
 
 def first_steps(client: Client) -> Json:
+    """Return the state of the setup guide, with its next step. It is empty if the daemon has no guide."""
     with suppress(Failed):  # An older daemon has no such list.
-        found: Json = client.get("/api/first-steps")
-        return found
+        guide: Json = client.get("/api/first-steps")
+        return guide
     return {}
 
 
 def described(renewal: Json) -> str:
-    """Like `rebuild: pve1 done, pve2 running, pve3 waiting`."""
-    members = ", ".join(f"{one['hostname']} {one['state']}" for one in renewal["hosts"])
+    """Summarize a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it is paused or
+    waits.
+    """
+    hosts = ", ".join(f"{host['hostname']} {host['state']}" for host in renewal["hosts"])
     reasons = [f"{key.capitalize()}: {renewal[key]}" for key in ("paused", "waiting") if renewal.get(key)]
-    return ". ".join([f"{renewal['kind']}: {members}", *reasons])
+    return ". ".join([f"{renewal['kind']}: {hosts}", *reasons])

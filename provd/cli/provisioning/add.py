@@ -43,7 +43,7 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
     if show:
         host_id = client.host(host)["id"]
     else:
-        if (mac := _discovered(client, host)) is not None:
+        if (mac := _unregistered_mac(client, host)) is not None:
             started = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
         else:
             started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect")
@@ -63,17 +63,23 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
         }
     )
     rows = [
-        (one["key"], described(one), contents(one), "yes" if one["key"] in found["proposal"]["disks"] else "")
-        for one in found["disks"]
+        (
+            disk["key"],
+            described(disk),
+            contents(disk),
+            "yes" if disk["key"] in found["proposal"]["disks"] else "",
+        )
+        for disk in found["disks"]
     ]
     print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
     if rows:
         click.echo(_proposed_command(found), err=True)
 
 
-def _proposed_command(found: Json) -> str:
-    proposal = found["proposal"]
-    system, words = proposal["system"], ["provd", "host", "install", found["hostname"]]
+def _proposed_command(inspection: Json) -> str:
+    """Return a hint with the `provd host install` command for the disks that an inspection proposes."""
+    proposal = inspection["proposal"]
+    system, words = proposal["system"], ["provd", "host", "install", inspection["hostname"]]
     if proposal["reason"]:
         words += ["--filesystem", system["filesystem"], *(["--raid", system["raid"]] * (system["count"] > 1))]
     for key in proposal["disks"] or ["KEY"] * system["count"]:
@@ -82,8 +88,8 @@ def _proposed_command(found: Json) -> str:
     return f"{start}: {shlex.join(words)}"
 
 
-def _discovered(client: Client, text: str) -> Mac | None:
-    """The MAC address in `text`, unless a host has it."""
+def _unregistered_mac(client: Client, text: str) -> Mac | None:
+    """Return `text` as a MAC address, or None if it is not one or a registered host has it."""
     try:
         mac = Mac.parse(text)
     except Invalid:
@@ -132,7 +138,7 @@ def install(
     """
     host_id = client.host(host)["id"]
     found = client.get(f"/api/hosts/{host_id}/inspection")
-    disks = _choose(found, keys)
+    disks = _choose_disks(found, keys)
     given = {key: value for key, value in (("cidr", cidr), ("gateway", gateway), ("dns", dns)) if value}
     request = {
         "inspection": found["operation_id"],
@@ -152,7 +158,7 @@ def install(
     if force:
         request["force"] = request["hostname"].lower()
     report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")
-    is_blocked = any(one["result"] == "blocked" for one in report["checks"])
+    is_blocked = any(check["result"] == "blocked" for check in report["checks"])
     if is_blocked and not (force or new_cluster or yes):  # With these, the daemon decides.
         raise Blocked(f"Blocked: {request['hostname']} cannot be installed like this.", report["checks"])
     print_checks(report["checks"], err=True)
@@ -166,13 +172,17 @@ def install(
     finish(client, started, waits, output)
 
 
-def _choose(found: Json, keys: tuple[str, ...]) -> list[Json]:
-    """A disk with data is only erased if it is named."""
-    if found["outcome"] != "done":
+def _choose_disks(inspection: Json, keys: tuple[str, ...]) -> list[Json]:
+    """Return the inspected disks with these keys, or without keys the preselected blank ones.
+
+    A disk with data is only erased if it is named. Raises `WrongUse` if the inspection has no result, a key
+    is unknown, or no disk is chosen.
+    """
+    if inspection["outcome"] != "done":
         raise WrongUse(
-            f"The inspection has no result. To follow it: provd operation log -f {found['operation_id']}"
+            f"The inspection has no result. To follow it: provd operation log -f {inspection['operation_id']}"
         )
-    by_key = {disk["key"]: disk for disk in found["disks"]}
+    by_key = {disk["key"]: disk for disk in inspection["disks"]}
     chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
     if not chosen or any(key not in by_key for key in chosen):
         listed = "; ".join(f"{key}: {described(disk)}, {contents(disk)}" for key, disk in by_key.items())

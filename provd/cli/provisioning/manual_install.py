@@ -1,4 +1,4 @@
-"""A system that the owner installs from a USB stick: the installer sheet, and the login to that system."""
+"""Manual installation from a USB stick: the installer sheet, and the login to the installed system."""
 
 import shutil
 import sys
@@ -43,9 +43,13 @@ def sheet(client: Client, host: str, snapshot: int | None, output: str) -> None:
 
 
 def print_sheet(found: Json) -> None:
+    """Print the instructions for a manual installation: which disks to keep, what to enter, and what to do
+    next.
+    """
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
 
     def items(*texts: str) -> None:
+        """Print each text that is not empty as a wrapped list item."""
         for text in filter(None, texts):
             click.echo(f"- {folded(text, width, '  ')}")
 
@@ -53,14 +57,14 @@ def print_sheet(found: Json) -> None:
     items(*found["warnings"])
     click.secho("\n1. LEAVE THESE DISKS ALONE" if found["disks"] else "\n1. Choose the disk", bold=True)
     if found["disks"]:
-        rows = [(one["model"], one["size"], one["serial"], one["holds"]) for one in found["disks"]]
+        rows = [(disk["model"], disk["size"], disk["serial"], disk["holds"]) for disk in found["disks"]]
         print_table(("model", "size", "serial number", "contents"), rows, none="")
     items(*found["disk_advice"])
     click.secho("\n2. Enter this in the installer", bold=True)
     print_fields(
         {
-            one["label"]: " ".join(filter(None, [one["value"], one["hint"] and f"({one['hint']})"]))
-            for one in found["entries"]
+            entry["label"]: " ".join(filter(None, [entry["value"], entry["hint"] and f"({entry['hint']})"]))
+            for entry in found["entries"]
         }
     )
     click.secho("\n3. When the new system has started", bold=True)
@@ -73,7 +77,10 @@ def print_sheet(found: Json) -> None:
 def ask_manual_login(
     client: Client, address: str, fingerprint: str | None, password: str | None, host: str = ""
 ) -> Json:
-    """The field `onto` of a request. It asks for what is missing."""
+    """Return the login to a manually installed system, as the field `onto` of a request.
+
+    It asks to confirm the fingerprint, and prompts for the password, unless they are given.
+    """
     if fingerprint is None:
         try:
             found = client.post("/api/fresh-system/fingerprint", {"address": address})

@@ -36,7 +36,7 @@ backup_storage_option = click.option(
 
 
 def rebuild_options(command: Command) -> Command:
-    """Those that change the result of the checks."""
+    """Add the options that `rebuild` and `preflight` share, because they change the result of the checks."""
     options = (
         click.option(
             "--migrate-guests/--no-migrate-guests",
@@ -66,8 +66,13 @@ def rebuild_options(command: Command) -> Command:
 
 
 def _request(drain: bool | None, password: str | None, **others: object) -> Json:
-    """Only with the chosen options, because an older daemon refuses fields that it does not know."""
-    return {"drain": drain, "cluster_password": password} | {key: one for key, one in others.items() if one}
+    """Return the body of a rebuild request from the command's options.
+
+    Of `others`, it has only the chosen ones, because an older daemon refuses fields that it does not know.
+    """
+    return {"drain": drain, "cluster_password": password} | {
+        key: value for key, value in others.items() if value
+    }
 
 
 @click.command()
@@ -104,7 +109,7 @@ def rebuild(
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)
         report = client.post(path, body, dry_run="true")
-    # As in the dialog, nobody is asked to give up a guest only because it may not restart.
+    # As in the dialog, nobody is asked to discard a guest only because it may not restart.
     needs_restart = report.get("restarting") and not options["restart_guests"] and not (force and yes)
     if report["verdict"] == "blocked" and (needs_restart or not (force and report["overridable"])):
         advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
@@ -127,15 +132,19 @@ def rebuild(
     if force:  # It must not cover a check that begins to block later. An empty list would cover all.
         body["force_only"] = [check["name"] for check in report["checks"] if check["overridable"]] or ["none"]
         if "given_up" in report:  # An older daemon refuses the field.
-            body["give_up"] = [one["vmid"] for one in report["given_up"]]
+            body["give_up"] = [guest["vmid"] for guest in report["given_up"]]
     finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
 
 
 def lacks_password(report: Json) -> bool:
+    """Whether the check `credentials` blocks the rebuild, so that the cluster's root password is needed."""
     return any(check["name"] == "credentials" and check["result"] == "blocked" for check in report["checks"])
 
 
 def what_happens(report: Json) -> str:
+    """Return one sentence on what a rebuild does to the host: as the only node, as a node, or outside a
+    cluster.
+    """
     if report.get("only_node"):
         return f"{report['hostname']} is saved, installed, and gets the configuration of its cluster back."
     if not report["member"]:

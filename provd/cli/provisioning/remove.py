@@ -35,7 +35,7 @@ def remove(
 ) -> None:
     """Remove a host from provd."""
     found = client.host(host)
-    checked = _check(client, found, cluster, wipe, password)
+    checked = _check_removal(client, found, cluster, wipe, password)
     where = "provd, the cluster and the inventory" if cluster == "remove" else "provd"
     known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
     disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
@@ -55,8 +55,11 @@ def remove(
         click.echo(f"Removed {found['hostname']}", err=True)
 
 
-def _check(client: Client, host: Json, cluster: str | None, wipe: bool, password: str | None) -> Json:
-    """Raises `Failed` if provd would refuse the removal."""
+def _check_removal(client: Client, host: Json, cluster: str | None, wipe: bool, password: str | None) -> Json:
+    """Ask the daemon whether the host can be removed, and return what that would entail.
+
+    Raises `Failed` if provd would refuse the removal, or if the host is a node and `--cluster` is missing.
+    """
     request = {"keep": cluster != "remove", "wipe": wipe, "cluster_password": password}
     checked: Json = client.post(f"/api/hosts/{host['id']}/removal-check", request)
     if checked["problem"]:

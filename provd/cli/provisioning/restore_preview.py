@@ -10,14 +10,14 @@ from provd.domain.provisioning.restore import Restore
 
 restore_option = click.option(
     "--restore",
-    type=click.Choice([one.value for one in Restore]),
+    type=click.Choice([mode.value for mode in Restore]),
     help="What a node gets back. essentials (default): what the cluster and the guests need. everything: "
     "also added packages, users and files. clean: no old file.",
 )
 
 untested_option = click.option(
     "--accept-untested",
-    type=click.Choice([one.value for one in Untested]),
+    type=click.Choice([part.value for part in Untested]),
     multiple=True,
     help="Accept a part that was not tested on real systems. Repeat it for each one.",
 )
@@ -31,6 +31,7 @@ _LISTS = (
 
 
 def print_forecast(report: Mapping[str, Any], *, err: bool = False) -> None:
+    """Print a report's restore preview, if it has one: what comes back, changes, is archived and is lost."""
     if not report.get("forecast"):
         return
     for key, title, colour in _LISTS:

@@ -62,6 +62,10 @@ def selftest(
 
 
 def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
+    """Report that a test installation has started, or with `waits` follow it and print its result.
+
+    With `waits`, it raises `Failed` unless the test passes.
+    """
     number = operation["id"]
     if waits:
         from provd.cli.wait import wait
@@ -80,6 +84,9 @@ def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
 
 
 def print_result(result: Json) -> None:
+    """Print the result of a test installation: its setup, what it has proven and not, and the state of its
+    VM.
+    """
     click.echo(f"\nImage {result['image']}, as on {result['like']}: {result['firmware']}, {result['layout']}")
     for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
         if lines:
@@ -89,9 +96,10 @@ def print_result(result: Json) -> None:
 
 
 def _destroy(client: Client, output: str) -> None:
-    left = [one for one in client.get(PATH)["selftests"] if one["machine_exists"] and one["outcome"]]
-    results = [client.request("DELETE", f"{PATH}/{one['operation_id']}/machine") for one in left]
+    """Destroy the virtual machines that finished test installations have kept, and print the results."""
+    kept = [test for test in client.get(PATH)["selftests"] if test["machine_exists"] and test["outcome"]]
+    results = [client.request("DELETE", f"{PATH}/{test['operation_id']}/machine") for test in kept]
     if output == "json":
         print_json({"selftests": results})
     else:
-        click.echo("\n".join(one["machine"] for one in results) or "No test has left a machine.")
+        click.echo("\n".join(result["machine"] for result in results) or "No test has left a machine.")

@@ -83,4 +83,5 @@ def disks(
 
 
 def contents(disk: Json) -> str:
+    """Return what a disk holds as text: its contents, `blank` or `unknown`."""
     return "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"

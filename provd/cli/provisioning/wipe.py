@@ -1,4 +1,4 @@
-"""Erasing disks, and the certificates about it."""
+"""`provd host erase` and `provd operation certificate`: erase disks, and show the proof."""
 
 import click
 
@@ -76,9 +76,10 @@ def wipe(
 
 
 def choose(known: list[Json], names: tuple[str, ...]) -> list[Json]:
-    """Without `names`, all but USB drives and disks that were left out before.
+    """Return the disks to erase: those that `names` gives by key, serial number or device.
 
-    Raises `WrongUse` if a name is not that of a disk.
+    Without `names`, these are all but USB drives and disks that were left out before. Raises `WrongUse` if a
+    name is not that of a disk.
     """
     present = [disk for disk in known if disk["state"] != "missing"]
     by_name = {name: disk for disk in present for name in (disk["key"], disk["serial"], disk["device"])}
@@ -95,34 +96,45 @@ def choose(known: list[Json], names: tuple[str, ...]) -> list[Json]:
 
 
 def ask(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
+    """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
     named = ", ".join(described(disk) for disk in disks) or "those that you select when it has reported them"
     confirm(f"This erases disks of {hostname}: {named}{also}. Continue?", yes)
 
 
 def given_up(report: Json) -> str:
-    """The guests that an override of the blocked checks gives up, as the end of a sentence."""
-    if named := ", ".join(one["text"] for one in report.get("given_up", ())):
+    """Return the end of a sentence that names the guests that are lost if the blockers are overridden.
+
+    It is empty if there are none.
+    """
+    if named := ", ".join(guest["text"] for guest in report.get("given_up", ())):
         return f", and gives up the guests {named}"
     is_blocked = any(check["name"] == "guests" and check["overridable"] for check in report["checks"])
     return f", and gives up its guests {', '.join(report.get('guests', ()))}".rstrip() if is_blocked else ""
 
 
 def described(disk: Json) -> str:
+    """Return a disk's device name, followed by its model, serial number, size and `USB`, as far as they
+    apply.
+    """
     capacity = size(disk["size"]) if disk["size"] else ""
     about = ", ".join(filter(None, [disk["model"], disk["serial"], capacity, "USB" if disk["usb"] else ""]))
     return f"{disk['device']} ({about})" if about else disk["device"]
 
 
 def _certificate(client: Client, wanted: str) -> Json:
-    """An earlier one is only named: the disks may have new data since, or be those of another machine."""
+    """Return the erasure certificate of an operation, given by its number or host. Raises `Failed`.
+
+    An earlier certificate for that host name is only mentioned in the error: the disks may have new data
+    since, or be those of another machine.
+    """
     try:
         found: Json = client.get(f"/api/operations/{find(client, wanted)['id']}/certificate")
     except Failed as exc:
-        for one in client.get("/api/certificates")["certificates"]:
-            if one["hostname"].lower() == wanted.lower():
+        for earlier in client.get("/api/certificates")["certificates"]:
+            if earlier["hostname"].lower() == wanted.lower():
                 raise Failed(
                     f"{exc.message.rstrip('.')}. The last certificate with this name is of "
-                    f"{minute(one['erased_at'])}: `provd operation certificate {one['operation_id']}`"
+                    f"{minute(earlier['erased_at'])}: `provd operation certificate {earlier['operation_id']}`"
                 ) from exc
         raise
     return found

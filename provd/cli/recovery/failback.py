@@ -54,8 +54,10 @@ def return_guests(
         click.echo(_lines(plan["guests"]) or "No rescued guest has to return.", err=not only_shows)
     if not only_shows:
         confirm("Return these guests?", yes)
-        finish(client, client.post(path, {"guests": [one["vmid"] for one in plan["guests"]]}), waits, output)
-    elif not all(one["can_return"] for one in plan["guests"]):
+        finish(
+            client, client.post(path, {"guests": [guest["vmid"] for guest in plan["guests"]]}), waits, output
+        )
+    elif not all(guest["can_return"] for guest in plan["guests"]):
         raise Failed("Not all guests can return")
 
 
@@ -91,7 +93,9 @@ def volumes(
         return
     old = client.post(f"{path}?dry_run=true", {"use_old": use_old})["volumes"]
     if use_old:
-        click.echo(_lines(one for one in old if {one["volume"], str(one["vmid"])} & {*use_old}), err=True)
+        click.echo(
+            _lines(volume for volume in old if {volume["volume"], str(volume["vmid"])} & {*use_old}), err=True
+        )
         confirm(
             "The guest restarts with its old data, and keeps the other copy as an unused disk. Continue?", yes
         )
@@ -101,15 +105,16 @@ def volumes(
     elif not old:
         click.echo(f"{name} keeps no old volume.", err=True)
     else:
-        for one in old:
-            click.echo(_lines([one]))
-            if one["can_use"]:
-                click.echo(f"  provd host volumes {name} --use-old {one['volume']}")
-            click.echo(f"  provd host volumes {name} --give-up {one['volume']}")
+        for volume in old:
+            click.echo(_lines([volume]))
+            if volume["can_use"]:
+                click.echo(f"  provd host volumes {name} --use-old {volume['volume']}")
+            click.echo(f"  provd host volumes {name} --give-up {volume['volume']}")
 
 
 def _lines(rows: Iterable[Json]) -> str:
+    """Format guests or volumes, one per line: guest ID, name, the volume's key if any, and the message."""
     return "\n".join(
-        " ".join(filter(None, [str(one["vmid"]), one["name"], one.get("key")])) + f": {one['message']}"
-        for one in rows
+        " ".join(filter(None, [str(row["vmid"]), row["name"], row.get("key")])) + f": {row['message']}"
+        for row in rows
     )

@@ -59,7 +59,7 @@ def check(client: Client, host: str | None, last: bool, output: str) -> None:
     if not found["nodes"]:
         raise Failed("provd knows no node yet. Run `provd cluster connect`, and then `provd recovery check`")
     if found["risk"]:
-        is_certain = any(one["risk"] and not one["problem"] for one in found["nodes"])
+        is_certain = any(node["risk"] and not node["problem"] for node in found["nodes"])
         raise click.exceptions.Exit(Blocked.exit_code if is_certain else Failed.exit_code)
 
 
@@ -86,86 +86,112 @@ def expendable(client: Client, vmid: int | None, volume: str | None, undo: bool,
         return
     rows = [
         (
-            guest_label(one["vmid"], one["name"]),
-            f"{one['key']} ({one['volume']})" if one["key"] else "the whole guest",
-            one["by"],
-            minute(one["at"]),
+            guest_label(mark["vmid"], mark["name"]),
+            f"{mark['key']} ({mark['volume']})" if mark["key"] else "the whole guest",
+            mark["by"],
+            minute(mark["at"]),
         )
-        for one in found["expendable"]
+        for mark in found["expendable"]
     ]
     print_table(("guest", "expendable", "marked by", "at"), rows, none="Nothing is marked as expendable")
 
 
 def _node_name(client: Client, host: str) -> str:
-    """A node that was not imported is no host."""
-    nodes = {one["node"].lower() for one in client.get(f"{PATH}/forecast")["nodes"]}
+    """Return the node name for the argument HOST: itself if the forecast has that node, else the host's name.
+
+    A node that was not imported is not a registered host.
+    """
+    nodes = {node["node"].lower() for node in client.get(f"{PATH}/forecast")["nodes"]}
     return host if host.lower() in nodes else str(client.host(host)["hostname"])
 
 
 def _print_node(view: Json, *, with_age: bool) -> None:
+    """Print the forecast for the death of one node: headline, table of guests, remarks and consequences."""
     node = make_converter().structure(view, NodeForecast)
     checked = f" (checked {age(view['at'])})" if node.scenarios and (with_age or node.problem) else ""
     click.echo(f"{_symbol(view['risk'])} {click.style(view['headline'], bold=True)}{checked}")
 
     def cells(scenario: Scenario) -> list[tuple[int, str, str, str, str]]:
+        """Return a row for each guest of a scenario: ID, label, source, age of its data, and target node."""
         return [
-            (one.vmid, one.label, words.source(one), words.data_age(one, node.at), words.target(one))
-            for one in scenario.guests
+            (
+                guest.vmid,
+                guest.label,
+                words.source(guest),
+                words.data_age(guest, node.at),
+                words.target(guest),
+            )
+            for guest in scenario.guests
         ]
 
     if guests := sorted(_merged(node, cells), key=lambda pair: pair[0][0]):
         rows = [("", *row[1:], part and f"if the {part} is lost") for row, part in guests]
         print_table(("", "guest", "comes back from", "age of data", "would run", ""), rows, none="")
     for sentence, part in (*_merged(node, _remarks), *_merged(node, _consequences)):
-        _say("  - ", f"If the {part} is lost: {sentence}" if part else sentence)
+        _print_wrapped("  - ", f"If the {part} is lost: {sentence}" if part else sentence)
     if node.settings_at:
-        _say("  - ", f"The saved settings of {node.node} are {wording.age(node.settings_at, node.at)} old.")
+        _print_wrapped(
+            "  - ", f"The saved settings of {node.node} are {wording.age(node.settings_at, node.at)} old."
+        )
     click.echo()
 
 
 def _consequences(scenario: Scenario) -> list[str]:
-    """Effects with a next step are among the gaps."""
-    found = [one.message for one in (*scenario.stops, *scenario.obstacles) if not one.advice]
-    return [*found, words.ROOM[scenario.fits]] if scenario.guests else found
+    """Return what stops or hinders the recovery in a scenario, and whether its guests fit on other nodes.
+
+    Effects with a next step are left out, because they are among the gaps.
+    """
+    messages = [effect.message for effect in (*scenario.stops, *scenario.obstacles) if not effect.advice]
+    return [*messages, words.ROOM[scenario.fits]] if scenario.guests else messages
 
 
 def _remarks(scenario: Scenario) -> list[str]:
-    return [f"{one.label}: {text}" for one in scenario.guests if (text := _about(one))]
+    """Return a line for each guest of a scenario that has unsaved or expendable volumes, or other notes."""
+    return [f"{guest.label}: {text}" for guest in scenario.guests if (text := _guest_remark(guest))]
 
 
-def _about(guest: GuestForecast) -> str:
-    volumes = [f"{one.key} ({one.name}) is {words.exposure(one)}." for one in words.exposed(guest)]
+def _guest_remark(guest: GuestForecast) -> str:
+    """Return sentences on a guest's unsaved or expendable volumes, its notes, and if it is expendable."""
+    volumes = [
+        f"{volume.key} ({volume.name}) is {words.exposure(volume)}." for volume in words.exposed(guest)
+    ]
     return " ".join([*volumes, *words.notes(guest), *["This guest is expendable."] * guest.is_expendable])
 
 
 def _merged(node: NodeForecast, items: Callable[[Scenario], Collection[T]]) -> Iterator[tuple[T, str]]:
-    """Each item once, with the part whose loss causes it. That is empty if both failures agree."""
-    each = {one.failure: dict.fromkeys(items(one)) for one in node.scenarios}
-    for item in dict.fromkeys(one for found in each.values() for one in found):
-        failures = [failure for failure, found in each.items() if item in found]
-        yield item, "" if len(failures) == len(each) else _PARTS[failures[0]]
+    """Yield each item of a node's scenarios once, with the part whose loss causes it.
+
+    The part is the system disk or the whole machine. It is empty if all scenarios have the item.
+    """
+    by_failure = {scenario.failure: dict.fromkeys(items(scenario)) for scenario in node.scenarios}
+    for item in dict.fromkeys(entry for found in by_failure.values() for entry in found):
+        failures = [failure for failure, found in by_failure.items() if item in found]
+        yield item, "" if len(failures) == len(by_failure) else _PARTS[failures[0]]
 
 
 def _print_gaps(gaps: Sequence[Json]) -> None:
+    """Print the gaps of the forecast as next steps, each with its advice and the commands that close it."""
     if gaps:
         click.secho("Next steps", bold=True)
     for gap in gaps:
-        is_named = all(one in gap["message"] for one in gap["nodes"])
+        is_named = all(name in gap["message"] for name in gap["nodes"])
         nodes = "" if is_named else f"{listed(gap['nodes'])}: "
-        _say(f"{_symbol(gap['severity'])} ", nodes + gap["message"])
-        _say("  → ", gap["advice"])
-        for index, (node, commands) in enumerate(groupby(gap["commands"], lambda one: one["node"])):
+        _print_wrapped(f"{_symbol(gap['severity'])} ", nodes + gap["message"])
+        _print_wrapped("  → ", gap["advice"])
+        for index, (node, commands) in enumerate(groupby(gap["commands"], lambda command: command["node"])):
             click.secho(f"    {'Then' if index else 'Or'} as root on {node}:", dim=True)
-            click.echo("\n".join(f"      {one['line']}" for one in commands))
-    if any(one["guests"] and one["severity"] == "loss" for one in gaps):
+            click.echo("\n".join(f"      {command['line']}" for command in commands))
+    if any(gap["guests"] and gap["severity"] == "loss" for gap in gaps):
         click.echo("\nTo accept a loss: provd recovery expendable VMID [VOLUME]")
 
 
 def _symbol(severity: str | None) -> str:
+    """Return the coloured symbol for a severity of the forecast. None means that there is no risk."""
     symbol, colour = SYMBOLS[_RESULTS.get(severity, "warning")]
     return click.style(symbol, fg=colour)
 
 
-def _say(start: str, text: str) -> None:
+def _print_wrapped(start: str, text: str) -> None:
+    """Print `text` after the prefix `start`, wrapped to the terminal with a hanging indent."""
     indent = len(click.unstyle(start))
     click.echo(start + folded(text, min(shutil.get_terminal_size().columns, WIDEST) - indent, " " * indent))

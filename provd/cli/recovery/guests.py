@@ -1,4 +1,4 @@
-"""The command for the guests of a dead or replaced member."""
+"""`provd host guests`: starts or restores the guests of a dead or replaced node."""
 
 import sys
 
@@ -73,7 +73,7 @@ def guests(
     if not actions:
         _print_list(listed, found["hostname"], output)
         return
-    tasks = {one["vmid"]: one for one in listed["guests"]}
+    tasks = {task["vmid"]: task for task in listed["guests"]}
     if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
         raise Failed(f"Guest {unlisted[0]} is not on the list of {found['hostname']}")
     for vmid, backup in backups.items():
@@ -100,6 +100,10 @@ def guests(
 
 
 def _order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
+    """Return the request entry that starts a guest, starts its replica, or restores its backup.
+
+    Raises `Failed` if the guest would start without some of its data, unless `accept_missing` is set.
+    """
     lacks = {
         "start": task["came_without"],
         "replica": task["replica_lacks"],
@@ -115,20 +119,22 @@ def _order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
 
 
 def _line(task: Json) -> str:
+    """Return one line about an affected guest: ID, name, message, and the data that it came back without."""
     lost = ", ".join(task["came_without"])
     came = f" It came back without the data of {lost}." if lost else ""
     return f"{task['vmid']} {task['name']}".rstrip() + f": {task['message']}{came}"
 
 
 def _print_list(listed: Json, hostname: str, output: str) -> None:
+    """Print the affected guests of a host, each with the commands that start or restore it."""
     if output == "json":
         print_json(listed)
         return
     for task in listed["guests"]:
         click.echo(_line(task))
-        for action in (one for one in task["actions"] if one in _FLAGS):
-            word = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
-            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{word}")
+        for action in (offered for offered in task["actions"] if offered in _FLAGS):
+            confirmation = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
+            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{confirmation}")
     if listed["busy"] or not listed["guests"]:
         hint = "" if listed["offline"] else f" {ask_forecast(hostname)}"
         click.echo(listed["busy"] or f"No guest of {hostname} needs attention.{hint}", err=True)

@@ -77,6 +77,9 @@ def move(
 
 
 def _print_plan(report: Json) -> None:
+    """Print the summary of a move to new hardware: what happens, what stays on the old disk, and the way
+    back.
+    """
     lists = losses([report])
     lists["Only on the old disk"] = lists.pop("Lost")
     plan = f"{report['hostname']} is saved and switched off. Then you change the hardware, and replace it."
@@ -84,4 +87,5 @@ def _print_plan(report: Json) -> None:
 
 
 def _print_next(prepared: Json) -> None:
+    """Print the next steps of a move that has been prepared."""
     print_summary({"Next": prepared["next_steps"]})

@@ -1,4 +1,4 @@
-"""The command that replaces a dead member."""
+"""`provd host replace`: brings a dead node back on a new disk or machine."""
 
 import sys
 
@@ -24,11 +24,12 @@ from provd.cli.provisioning.restore_preview import untested_option
 from provd.domain.provisioning.restore import Restore
 
 
-def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple[str, ...]) -> dict[str, str]:
-    cards = dict(pair.partition("=")[::2] for pair in pairs)
-    if len(cards) < len(pairs) or not all(cards) or not all(cards.values()):
+def _parse_nics(_context: click.Context, _option: click.Parameter, pairs: tuple[str, ...]) -> dict[str, str]:
+    """Parse the `--card NAME=MAC` options into MAC addresses by NIC name. Each name may occur once."""
+    nics = dict(pair.partition("=")[::2] for pair in pairs)
+    if len(nics) < len(pairs) or not all(nics) or not all(nics.values()):
         raise click.BadParameter("give each old name once, like eno1=52:54:00:12:34:56")
-    return cards
+    return nics
 
 
 @click.command()
@@ -45,7 +46,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     "cards",
     multiple=True,
     metavar="NAME=MAC",
-    callback=_parse_cards,
+    callback=_parse_nics,
     help="The network card that takes an old name. Repeat it for each. Default: provd's proposal.",
 )
 @click.option("--serial", help="The serial number of that machine, so that it needs no confirmation.")
@@ -84,7 +85,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
 @click.option("--snapshot", type=int, hidden=True)
 @click.option(
     "--restore",
-    type=click.Choice([one.value for one in Restore]),
+    type=click.Choice([mode.value for mode in Restore]),
     help="What the node gets back from its saved settings. Default: everything.",
 )
 @untested_option
@@ -146,7 +147,7 @@ def replace(
         print_json(report)
     elif dry_run or is_blocked:
         _print_plan(report, body, err=not dry_run)
-    listed = {one["vmid"] for one in report["guests"]}
+    listed = {guest["vmid"] for guest in report["guests"]}
     if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
         raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
     if is_blocked:
@@ -175,7 +176,11 @@ def replace(
 
 
 def _ask(report: Json, body: Json) -> Json:
-    """What only the operator can say. `--yes` does not answer this."""
+    """Ask for the confirmations that block a replacement, and return the request fields of those given.
+
+    They are that the old system is off, that all nodes are off, and to lower the expected votes. `--yes` does
+    not answer these.
+    """
     messages = {check["name"]: check["message"] for check in report["checks"] if check["result"] == "blocked"}
     questions = (
         ("needs_word", "old_system_is_off", "old system", "Is the old system off, and does it stay off?"),
@@ -193,6 +198,7 @@ def _ask(report: Json, body: Json) -> Json:
 
 
 def _what_happens(report: Json, onto: str | None) -> str:
+    """Return one sentence on how the node is replaced, and which configuration backup it gets."""
     name = report["hostname"]
     what = f"{name} is installed again" if onto is None else f"The system at {onto} becomes {name}"
     if report["snapshot"] is None:
@@ -203,18 +209,25 @@ def _what_happens(report: Json, onto: str | None) -> str:
 
 
 def _plan(report: Json, body: Json) -> dict[str, list[str]]:
-    cards = [
-        f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no network card'}" for one in report["cards"]
+    """Return the sections of a replacement's plan: the NIC assignment, the disks, and what happens to each
+    guest.
+    """
+    nics = [
+        f"{nic['name']} (was {nic['old_mac']}): {nic['mac'] or 'no network card'}" for nic in report["cards"]
     ]
-    fates = [
-        f"{one['vmid']} {one['name']}".rstrip() + f": {one['message']}" + _restore(one, body)
-        for one in report["guests"]
+    guests = [
+        f"{guest['vmid']} {guest['name']}".rstrip() + f": {guest['message']}" + _restore_hint(guest, body)
+        for guest in report["guests"]
     ]
     disks = list(report["new_disks"].values())
-    return {"Network cards": cards, "Its disks": disks, "Guests": fates}
+    return {"Network cards": nics, "Its disks": disks, "Guests": guests}
 
 
-def _restore(guest: Json, body: Json) -> str:
+def _restore_hint(guest: Json, body: Json) -> str:
+    """Return the sentence that says whether a guest is restored from a backup, or that `--restore-guest` can.
+
+    It is empty if a restore is neither possible nor requested.
+    """
     is_possible = guest.get("restorable", guest["backup"])
     if guest["vmid"] not in body.get("restore_guests", ()):
         offer = "restores it" if guest["backup"] else "restores it if it needs and has a backup"
@@ -227,6 +240,7 @@ def _restore(guest: Json, body: Json) -> str:
 
 
 def _print_plan(report: Json, body: Json, *, err: bool) -> None:
+    """Print the sections of a replacement's plan that are not empty: NICs, disks and guests."""
     for title, lines in _plan(report, body).items():
         if lines:
             click.secho(f"{title}:", bold=True, err=err)

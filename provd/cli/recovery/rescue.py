@@ -1,4 +1,4 @@
-"""The command that brings the guests of a dead member up on the others."""
+"""`provd host rescue`: runs the guests of a dead node on the other nodes."""
 
 import re
 import shutil
@@ -29,10 +29,13 @@ _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
 
 def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str, ...]) -> dict[int, str]:
-    found = {int(it[1]): it[2] for pair in pairs if (it := re.fullmatch(r"([0-9]{1,9})=(.+)", pair))}
-    if len(found) < len(pairs):
+    """Parse repeated `VMID=VALUE` options into values by guest ID. Each guest may occur once."""
+    values = {
+        int(match[1]): match[2] for pair in pairs if (match := re.fullmatch(r"([0-9]{1,9})=(.+)", pair))
+    }
+    if len(values) < len(pairs):
         raise click.BadParameter(f"name each guest once, as {option.metavar}")
-    return found
+    return values
 
 
 @click.command()
@@ -96,17 +99,17 @@ def rescue(
     The exit code is 1 if a guest stays behind that you have not left out.
     """
     chosen = sorted({*targets, *backups, *overcommit})
-    if both := [one for one in chosen if one in leave_out]:
+    if both := [vmid for vmid in chosen if vmid in leave_out]:
         raise WrongUse(f"Guest {both[0]} is left out, so it takes no other option")
     path = f"/api/hosts/{client.host(host)['id']}/rescue"
     choices = [
         {
-            "vmid": one,
-            "target": targets.get(one, ""),
-            "backup": backups.get(one, ""),
-            "overcommit": one in overcommit,
+            "vmid": vmid,
+            "target": targets.get(vmid, ""),
+            "backup": backups.get(vmid, ""),
+            "overcommit": vmid in overcommit,
         }
-        for one in chosen
+        for vmid in chosen
     ]
     body: Json = {"leave_out": leave_out, "guests": choices, **consents}
     plan = client.post(path, body, dry_run="true")
@@ -137,23 +140,32 @@ def rescue(
 
 
 def _with_verdict(plan: Json, *verdicts: str) -> list[Json]:
-    return [one for one in plan["guests"] if one["verdict"] in verdicts]
+    """Return the guests of a rescue plan that have one of these verdicts."""
+    return [guest for guest in plan["guests"] if guest["verdict"] in verdicts]
 
 
 def _request(plan: Json, *, accepts: bool) -> Json:
+    """Return the request that starts the rescue as it was shown.
+
+    Without `accepts`, it consents to no loss of a disk or device.
+    """
     shown: Json = plan["confirmation"]
-    return shown if accepts else shown | {"guests": [one | {"without": []} for one in shown["guests"]]}
+    return shown if accepts else shown | {"guests": [guest | {"without": []} for guest in shown["guests"]]}
 
 
 def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
+    """Return the confirmation question of a rescue, with its effects and what each guest comes without.
+
+    With `asks_word`, it also asks to confirm that the dead node is off and stays off.
+    """
     effects = ["lowers the expected votes"] if plan["needs_lower_votes"] else []
     if coming:
         effects.append(f"rescues {counted(coming, 'guest')}")
     sentences = [f"This {', and '.join(effects)}."]
     sentences += [
-        f"{guest_label(one)} comes without {', '.join(loss['key'] for loss in one['losses'])}."
-        for one in coming
-        if one["losses"]
+        f"{guest_label(guest)} comes without {', '.join(loss['key'] for loss in guest['losses'])}."
+        for guest in coming
+        if guest["losses"]
     ]
     if not asks_word:
         return "\n".join([*sentences, "Continue?"])
@@ -162,6 +174,7 @@ def _question(plan: Json, coming: list[Json], *, asks_word: bool) -> str:
 
 
 def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
+    """Yield sentences on the guests that cannot be rescued, and those whose losses were not accepted."""
     if stuck := _with_verdict(plan, "cannot_come"):
         yield f"Not rescued: {', '.join(map(guest_label, stuck))}. The plan above says why."
     if not accepts and (unaccepted := _with_verdict(plan, "needs_consent")):
@@ -170,6 +183,7 @@ def _left_behind(plan: Json, *, accepts: bool) -> Iterator[str]:
 
 
 def _print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
+    """Print each guest of a rescue plan with its summary and details."""
     width = min(shutil.get_terminal_size().columns, WIDEST) - 2
     for guest in plan["guests"]:
         summary = click.style(guest["summary"], fg=_COLOURS.get(guest["verdict"]))
@@ -179,9 +193,13 @@ def _print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
 
 
 def _details(guest: Json, verbose: bool) -> Iterator[str]:
+    """Yield the lines about one guest of a rescue plan: message, losses and advice. Some may be empty.
+
+    With `verbose`, its possible targets and its backups follow.
+    """
     yield guest["message"]
-    yield from (f"Without {one['key']}: {one['reason']}." for one in guest["losses"])
+    yield from (f"Without {loss['key']}: {loss['reason']}." for loss in guest["losses"])
     yield guest["advice"] and f"→ {guest['advice']}"
     if verbose:
         yield f"Possible targets: {', '.join(guest['targets'])}" if guest["targets"] else ""
-        yield from (f"Backup of {minute(one['at'])}: {one['volume']}" for one in guest["backups"])
+        yield from (f"Backup of {minute(backup['at'])}: {backup['volume']}" for backup in guest["backups"])

@@ -1,4 +1,4 @@
-"""`provd recovery sheet`"""
+"""`provd recovery sheet`: prints the runbook for the day when a node dies."""
 
 import click
 
@@ -6,7 +6,7 @@ from provd.cli.client import Client, Json
 from provd.cli.output import folded, minute, output_option, print_json
 
 WIDTH = 80
-"""That of paper, whatever the terminal has."""
+"""The line width, which suits paper and does not depend on the terminal."""
 
 
 @click.command()
@@ -26,37 +26,42 @@ def sheet(client: Client, output: str) -> None:
 
 
 def print_recovery_sheet(found: Json) -> None:
+    """Print the runbook for a dead node: addresses, warnings, steps, the nodes with their disks, and other
+    lists.
+    """
     click.secho(f"If a node of {found['cluster'] or 'the cluster'} dies", bold=True)
     click.echo(f"As of {minute(found['at'])}")
     click.echo(f"provd: {found['dashboard'] or 'address unknown'}")
     click.echo(f"SSH port of the nodes: {found['ssh_port']}")
     for warning in found["warnings"]:
-        _item("! ", warning)
+        _print_wrapped("! ", warning)
     if found["nodes"]:
         click.secho("\nSteps", bold=True)
-        _item("", found["legend"])
+        _print_wrapped("", found["legend"])
         for number, step in enumerate(found["steps"], start=1):
-            _item(f"{number}. ", f"{step['title']}. {step['text']}")
+            _print_wrapped(f"{number}. ", f"{step['title']}. {step['text']}")
             for command in step["commands"]:
                 click.echo(f"     {command}")
         click.secho("\nNodes, and the disks to keep", bold=True)
         click.echo("A disk behind a controller that is passed to a guest is not listed.")
         for node in found["nodes"]:
             _print_node(node)
-    for one in found["lists"]:
-        click.secho(f"\n{one['title']}", bold=True)
-        for line in one["lines"]:
-            _item("- ", line)
+    for section in found["lists"]:
+        click.secho(f"\n{section['title']}", bold=True)
+        for line in section["lines"]:
+            _print_wrapped("- ", line)
 
 
 def _print_node(node: Json) -> None:
-    _item(f"{node['name']}: ", ", ".join([node["address"] or "address unknown", *node["details"]]))
-    disks = ["{model}, serial {serial}, {size}: {holds}".format_map(one) for one in node["disks"]]
+    """Print a node's entry in the runbook: its address, the disks to keep, and data that has no backup."""
+    _print_wrapped(f"{node['name']}: ", ", ".join([node["address"] or "address unknown", *node["details"]]))
+    disks = ["{model}, serial {serial}, {size}: {holds}".format_map(disk) for disk in node["disks"]]
     for line in disks or ["provd does not know its disks. Keep all of them."]:
-        _item("  - ", line)
+        _print_wrapped("  - ", line)
     if node["unsaved"]:
-        _item("  ! ", f"In no known copy: {node['unsaved']}")
+        _print_wrapped("  ! ", f"In no known copy: {node['unsaved']}")
 
 
-def _item(start: str, text: str) -> None:
+def _print_wrapped(start: str, text: str) -> None:
+    """Print `text` after the prefix `start`, wrapped to `WIDTH` with a hanging indent."""
     click.echo(start + folded(text, WIDTH - len(start), " " * len(start)))

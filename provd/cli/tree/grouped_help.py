@@ -7,6 +7,8 @@ import click
 
 
 class Job(NamedTuple):
+    """A section of `provd --help`: the commands for one kind of task, with an example."""
+
     title: str
     example: str
     lines: Mapping[str, str]
@@ -121,7 +123,7 @@ CLUSTER_JOBS = {
 
 
 def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mapping[str, str]]) -> None:
-    """The lines of all sections begin in one column."""
+    """Write titled lists of commands to a help text. The descriptions of all sections begin in one column."""
     width = max(len(name) for lines in sections.values() for name in lines)
     for title, lines in sections.items():
         formatter.write_paragraph()
@@ -131,15 +133,19 @@ def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mappin
 
 
 class Map(click.Group):
-    """Its help imports no command."""
+    """The top-level group, whose help lists the commands by task from `MAP`, without importing any."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the sections of `MAP` in place of click's alphabetical list of commands."""
         write_sections(formatter, {f"{job.title}, for example: {job.example}": job.lines for job in MAP})
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """A command without its group, such as update, names the commands that it can mean."""
+        """Find the subcommand.
+
+        For one that lacks its group, such as `update`, fail with the commands it can mean.
+        """
         groups = {"cluster": CLUSTER_JOBS, "host": HOST_JOBS}
         meant = [name for name, jobs in groups.items() if any(args[0] in names for names in jobs.values())]
         if meant and args[0] not in self.commands and not ctx.resilient_parsing:
@@ -148,11 +154,14 @@ class Map(click.Group):
 
 
 class ByJob(click.Group):
+    """A group whose help lists its commands in sections. `jobs` has the command names by section title."""
+
     def __init__(self, *arguments: Any, jobs: Mapping[str, Sequence[str]], **options: Any) -> None:
         super().__init__(*arguments, **options)
         self.jobs = jobs
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write the commands with their short help, in the sections of `jobs`."""
         sections = {
             f"{title}:": {name: self.commands[name].get_short_help_str() for name in names}
             for title, names in self.jobs.items()

@@ -6,6 +6,8 @@ import click
 
 
 class LazyCommands(MutableMapping[str, click.Command]):
+    """A mapping of commands by name that calls `load` at the first lookup of each, and keeps the result."""
+
     def __init__(self, names: Iterable[str], load: Callable[[str], click.Command]) -> None:
         self._commands: dict[str, click.Command | None] = dict.fromkeys(names)
         self._load = load

@@ -1,4 +1,4 @@
-"""Shows what updates and restarts have changed."""
+"""Shows what updates and reboots have changed."""
 
 import click
 
@@ -22,7 +22,7 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
         print_json(found)
         return
     if package.strip():
-        _print_changes([one for run in found["runs"] for one in reversed(run["attempts"])], package)
+        _print_changes([attempt for run in found["runs"] for attempt in reversed(run["attempts"])], package)
     else:
         _print_runs(found["runs"])
     if found["caveat"]:
@@ -32,19 +32,30 @@ def history(client: Client, package: str, limit: int, output: str) -> None:
 
 
 def _print_runs(runs: list[Json]) -> None:
+    """Print each past update or reboot run, with a line for each operation on a node."""
     if not runs:
         click.echo("provd has not updated or restarted a node yet", err=True)
     for run in runs:
         click.secho(f"{minute(run['started_at'])}  {run['summary']}", bold=True)
-        for one in run["attempts"]:
-            operation = one["operation"]
-            click.echo(f"  {operation['hostname']} (operation {operation['id']}): {one['summary']}")
+        for attempt in run["attempts"]:
+            operation = attempt["operation"]
+            click.echo(f"  {operation['hostname']} (operation {operation['id']}): {attempt['summary']}")
 
 
 def _print_changes(attempts: list[Json], text: str) -> None:
+    """Print a table of the package changes in these update attempts.
+
+    `text` is the search term, for the message if there are none.
+    """
     rows = [
-        (minute(it["started_at"]), it["hostname"], package["name"], package["summary"], it["id"])
-        for it, packages in ((one["operation"], one["packages"]) for one in attempts)
+        (
+            minute(operation["started_at"]),
+            operation["hostname"],
+            package["name"],
+            package["summary"],
+            operation["id"],
+        )
+        for operation, packages in ((attempt["operation"], attempt["packages"]) for attempt in attempts)
         for package in packages
     ]
     none = f"No recorded update has changed a package with “{text}” in its name"
@@ -52,7 +63,10 @@ def _print_changes(attempts: list[Json], text: str) -> None:
 
 
 def print_update_result(client: Client, operation: Json, *, err: bool = False) -> None:
-    """Prints nothing for other kinds of operations, and for one that runs."""
+    """Print what a finished update or reboot has changed: packages, guests and kept configuration files.
+
+    It prints nothing for other kinds of operations, and for one that is still active.
+    """
     if operation["kind"] not in ("update", "restart") or operation["active"]:
         return
     try:
@@ -61,9 +75,9 @@ def print_update_result(client: Client, operation: Json, *, err: bool = False) -
         click.echo(f"The result cannot be shown: {exc}", err=True)
         return
     details = [
-        *(f"{one['name']}: {one['summary']}" for one in found["packages"] or ()),
+        *(f"{package['name']}: {package['summary']}" for package in found["packages"] or ()),
         *(f"{name}: left unfinished" for name in found["unfinished_packages"]),
-        *(one["summary"] for one in found["guests"] or ()),
+        *(guest["summary"] for guest in found["guests"] or ()),
         *(f"{path}: kept your version" for path in found["kept_files"] or ()),
     ]
     click.echo("\n  ".join([f"Result: {found['summary']}", *details]), err=err)

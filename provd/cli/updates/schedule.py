@@ -69,6 +69,7 @@ def resume(client: Client, output: str) -> None:
 
 
 def print_schedule(found: Json, output: str) -> None:
+    """Print the update schedule with its time zone, its next and last run, and why it is suspended."""
     if output == "json":
         print_json(found)
         return
@@ -85,5 +86,8 @@ def print_schedule(found: Json, output: str) -> None:
 
 
 def _with_zone(at: str) -> str:
-    """The reader's time zone may differ from that of the schedule."""
+    """Format a timestamp as local time with the zone's abbreviation.
+
+    The reader's time zone may differ from that of the schedule.
+    """
     return f"{minute(at)} {datetime.fromisoformat(at).astimezone():%Z}"

@@ -1,4 +1,4 @@
-"""The commands for updates, restarts and maintenance."""
+"""The commands for updates, reboots and maintenance."""
 
 from collections.abc import Sequence
 
@@ -98,14 +98,20 @@ def restart_host(
 
 
 def _guests(restart_guests: bool, shut_down_guests: bool) -> Json:
-    """An older daemon refuses the second field."""
+    """Return the request fields that allow guests to be restarted or shut down.
+
+    The second is only sent if it is true, because an older daemon refuses it.
+    """
     return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
 
 
 def _start_host(
     client: Client, verb: str, host: str, request: Json, dry_run: bool, verbose: bool, yes: bool, output: str
 ) -> Json | None:
-    """Returns the operation, unless it is a dry run."""
+    """Check, confirm and start the update or reboot of one host. `verb` is `update` or `restart`.
+
+    Returns the operation, or None for a dry run. Raises `Blocked`.
+    """
     path = f"/api/hosts/{client.host(host)['id']}/{verb}"
     report = client.post(path, request, dry_run="true")
     if dry_run and output == "json":
@@ -188,13 +194,19 @@ def _start_cluster(
     yes: bool,
     output: str,
 ) -> None:
-    path, request = f"/api/cluster/{verb}", {"hosts": [client.host(one)["id"] for one in hosts] or None}
+    """Check, confirm and start a rollout of updates or reboots, on `hosts` or else on all nodes.
+
+    `verb` is `update` or `restart`. A dry run only prints the plan. Raises `Blocked`.
+    """
+    path, request = f"/api/cluster/{verb}", {"hosts": [client.host(host)["id"] for host in hosts] or None}
     reports = client.post(path, request | choices, dry_run="true")["hosts"]
     if dry_run and output == "json":
         print_json(reports)
     show_plan(verb, reports, verbose)
     if not dry_run:
-        confirm(f"{verb.capitalize()} {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
+        confirm(
+            f"{verb.capitalize()} {', '.join(report['hostname'] for report in reports)}, in this order?", yes
+        )
         print_rollout(client.post(path, request | choices), output)
         click.echo("To see the progress: provd cluster rollout", err=True)
 
@@ -212,20 +224,20 @@ def updates(client: Client, refresh: bool, output: str) -> None:
     restart = {True: "due", False: "no", None: "?"}
     rows = [
         (
-            one["hostname"],
-            one["summary"],
-            restart[one["restart_due"]],
-            one["kernel"] or "?",
-            minute(one["checked_at"]) if one["checked_at"] else "",
+            host["hostname"],
+            host["summary"],
+            restart[host["restart_due"]],
+            host["kernel"] or "?",
+            minute(host["checked_at"]) if host["checked_at"] else "",
         )
-        for one in found
+        for host in found
     ]
     print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No node is registered")
-    for one in found:
-        if pin := one.get("pin"):
+    for host in found:
+        if pin := host.get("pin"):
             click.secho(f"{pin['message']} {pin['advice']} Next: {pin['command']}", fg="yellow", err=True)
-        if one["problem"]:
-            click.secho(f"{one['hostname']}: {one['problem']}", fg="yellow", err=True)
+        if host["problem"]:
+            click.secho(f"{host['hostname']}: {host['problem']}", fg="yellow", err=True)
 
 
 @click.command()
@@ -258,8 +270,14 @@ def maintenance(
 
 
 def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
-    """Raises `Blocked`."""
+    """Print the findings of an update or reboot, and a summary for each node.
+
+    Raises `Blocked` if one is blocked.
+    """
     raise_if_blocked(reports)
     print_findings(reports, verbose)
-    nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
+    nodes = [
+        f"{report['hostname']}: {(report.get('outlook') or report['pending'])['summary']}"
+        for report in reports
+    ]
     print_summary({verb.capitalize(): nodes, "Erased": ["Nothing."]})
