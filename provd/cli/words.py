@@ -27,7 +27,12 @@ def styled_health(node: Json | None) -> str:
     if node is None:
         return ""
     lasts = f" for {age(node['since']).removesuffix(' ago')}" if node["since"] else ""
-    colour = "red" if node["needs_attention"] else "green" if node["status"] == "well" else "blue"
+    if node["needs_attention"]:
+        colour = "red"
+    elif node["status"] == "well":
+        colour = "green"
+    else:
+        colour = "blue"
     return click.style(f"{state_words(node['status'])}{lasts}", fg=colour)
 
 

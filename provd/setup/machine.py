@@ -55,9 +55,8 @@ def install_packages() -> list[str]:
     if not (wanted := missing()):
         return []
     print(f"Installing with apt: {' '.join(wanted)}", flush=True)
-    succeeds(
-        "apt-get", "update", "-qq"
-    )  # It fails for Proxmox's enterprise repository without a subscription.
+    # This fails for Proxmox's enterprise repository without a subscription.
+    succeeds("apt-get", "update", "-qq")
     install = ("apt-get", "install", "-y", "-qq", "--no-install-recommends")
     succeeds(*install, *wanted, DEBIAN_FRONTEND="noninteractive")
     return missing()

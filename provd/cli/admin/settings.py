@@ -200,4 +200,6 @@ def _format_value(value: object) -> str:
     """Format a setting's value for a table cell. Lists are joined with commas, and None is empty."""
     if isinstance(value, list):
         return ", ".join(value)
-    return "" if value is None else value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    if value is None:
+        return ""
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)

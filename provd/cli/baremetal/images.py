@@ -28,6 +28,13 @@ def image() -> None:
     """Download, import and manage installer images, and tools that hosts can boot once."""
 
 
+def _installed_here(image: Json) -> str:
+    """Return whether an installation from this image has worked here: `yes`, `wrong result` or `not yet`."""
+    if image.get("proven_by"):
+        return "yes"
+    return "wrong result" if image.get("refuted_by") else "not yet"
+
+
 @image.command("list")
 @output_option
 @click.pass_obj
@@ -43,7 +50,7 @@ def list_images(client: Client, output: str) -> None:
             image["release"],
             size(image["size"]),
             minute(image["imported_at"]),
-            "yes" if image.get("proven_by") else "wrong result" if image.get("refuted_by") else "not yet",
+            _installed_here(image),
             "default" if image["is_default"] else "",
         )
         for image in found["images"]

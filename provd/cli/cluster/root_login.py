@@ -80,12 +80,15 @@ def with_login(login: Json, send: Callable[[], Json]) -> Json:
                 if exc.field in ("password", "onto.password"):
                     click.echo(exc.message, err=True)
                     login["password"] = click.prompt("Password of root@pam", hide_input=True, err=True)
-                elif [error["path"] for error in exc.errors] == [["second_factor"]] and not login.get(
-                    "second_factor"
-                ):
+                elif _is_about_second_factor(exc) and not login.get("second_factor"):
                     login["second_factor"] = click.prompt(exc.message, err=True)
                 else:
                     raise
         return send()
     finally:
         login.pop("second_factor", None)  # A code works only once.
+
+
+def _is_about_second_factor(exc: WrongUse) -> bool:
+    """Whether the second factor is the only field that the daemon has rejected."""
+    return [error["path"] for error in exc.errors] == [["second_factor"]]

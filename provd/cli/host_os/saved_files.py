@@ -135,21 +135,18 @@ def _origin(source: Json) -> str:
     return f"{_name(source)} of {minute(source['taken_at'])}"
 
 
+def _source_row(source: Json) -> tuple[object, ...]:
+    """Return the table row of an archive or configuration backup. Only one that expires shows its size."""
+    name, saved = _name(source), minute(source["taken_at"])
+    operation = f"operation {source['operation_id']}" if source["operation_id"] else ""
+    if not source["expires_at"]:
+        return name, saved, operation, "", "", ""
+    return name, saved, operation, source["files"], size(source["size"]), minute(source["expires_at"])
+
+
 def _print_sources(found: Json) -> None:
     """Print the table of a host's archives and configuration backups, and warn about damaged ones."""
-    rows = [
-        (
-            _name(source),
-            minute(source["taken_at"]),
-            f"operation {source['operation_id']}" if source["operation_id"] else "",
-            *(
-                (source["files"], size(source["size"]), minute(source["expires_at"]))
-                if source["expires_at"]
-                else [""] * 3
-            ),
-        )
-        for source in found["sources"]
-    ]
+    rows = [_source_row(source) for source in found["sources"]]
     print_table(
         ("source", "saved", "for", "files", "size", "expires"), rows, none="There are no saved files."
     )
@@ -259,9 +256,9 @@ def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bo
     command = ["host", "files", host, entry["path"], "--from", _name(found["source"]), "--to"]
     try:
         if file.is_dir() or to.endswith("/"):
-            file /= Path(entry["name"] or _name(found["source"])).name + (
-                "" if entry["type"] == "file" else ".tar.gz"
-            )
+            name = Path(entry["name"] or _name(found["source"])).name
+            suffix = "" if entry["type"] == "file" else ".tar.gz"
+            file /= name + suffix
         if file.exists() and not file.is_file():
             raise WrongUse(f"{file} is not a regular file. Choose another name with --to")
         if existed := os.path.lexists(file):

@@ -37,9 +37,11 @@ def sheet(client: Client, host: str, snapshot: int | None, output: str) -> None:
     if snapshot is not None and not host:
         raise WrongUse("--saved-settings needs a HOST")
     place = f"/api/hosts/{client.host(host)['id']}" if host else "/api/fresh-system"
-    (print_json if output == "json" else print_sheet)(
-        client.get(f"{place}/installer-sheet", snapshot=snapshot)
-    )
+    instructions = client.get(f"{place}/installer-sheet", snapshot=snapshot)
+    if output == "json":
+        print_json(instructions)
+    else:
+        print_sheet(instructions)
 
 
 def print_sheet(found: Json) -> None:

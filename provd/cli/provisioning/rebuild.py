@@ -115,9 +115,8 @@ def rebuild(
         advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
         if report.get("sitting_out") and not options["back_up_guests"]:
             advice = f" To keep the guests that cannot migrate, use --back-up-guests.{advice}"
-        advice = (
-            " To migrate the guests that must restart, use --restart-guests." if needs_restart else advice
-        )
+        if needs_restart:
+            advice = " To migrate the guests that must restart, use --restart-guests."
         print_summary(losses([report]))
         raise Blocked(report["message"] + advice, report["checks"])
     print_findings([report], verbose)

@@ -187,14 +187,12 @@ def _ask(report: Json, body: Json) -> Json:
         ("last_node", "all_nodes_are_off", "last node", "Are all old nodes off, and do they stay off?"),
         ("needs_lower_votes", "lower_expected_votes", "quorum", "Lower the expected votes?"),
     )
-    return {
-        field: True
-        for need, field, check, question in questions
-        if report.get(need)
-        and not body.get(field)
-        and check in messages
-        and click.confirm(f"{messages[check]}\n{question}", err=True)
-    }
+    confirmed: Json = {}
+    for need, field, check, question in questions:
+        is_open = report.get(need) and not body.get(field) and check in messages
+        if is_open and click.confirm(f"{messages[check]}\n{question}", err=True):
+            confirmed[field] = True
+    return confirmed
 
 
 def _what_happens(report: Json, onto: str | None) -> str:
