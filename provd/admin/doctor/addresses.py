@@ -1,4 +1,4 @@
-"""The URLs that machines use to reach provd, and the configured cluster member.
+"""Checks the URLs that machines use to reach provd, and the configured cluster node.
 
 A test from this machine is a hint, not a proof: other machines may be behind another firewall.
 """
@@ -20,30 +20,30 @@ from provd.system.http_client import HTTPError, InvalidURL, describe_failure, fi
 
 HEALTH = "/healthz"
 
-# Cluster members refuse tickets from more than five minutes in the future (PVE::Ticket).
+# Nodes refuse tickets from more than five minutes in the future (PVE::Ticket).
 TOO_FAR_OFF, NOTICEABLY_OFF = CLOCK_WRONG.total_seconds(), 30.0
-"""Seconds."""
+"""The clock differences, in seconds, above which the check blocks and warns."""
 
 
 async def check_url(
     key: str, url: str, local: IPv4Address | None, *, running: bool, health: bool
 ) -> Sequence[Check]:
-    """Whether machines can reach `url`, the value of the setting `key`.
+    """Check that machines can reach `url`, the value of the setting `key`: resolve it and request it.
 
-    `local` is the address on their network to connect from. `health`: provd must reply, not just any web
-    server. `running`: a server is known to listen.
+    `local` is the address on their network to connect from. With `health`, provd must reply, not just any web
+    server. `running` says that a server is known to listen; otherwise no response is an unknown result.
     """
     parts = urlsplit(url)
     host, port = parts.hostname or "", parts.port or {"http": 80, "https": 443}[parts.scheme]
     if is_loopback_url(url):
         return [loopback_check(key, url, host)]
     try:
-        found = await trio.socket.getaddrinfo(host, port, type=trio.socket.SOCK_STREAM)
+        resolved = await trio.socket.getaddrinfo(host, port, type=trio.socket.SOCK_STREAM)
     except OSError as exc:
         sentence = f"The name {host} in {key} cannot be resolved: {exc.strerror}."
         advice = f"Correct the name in the DNS server of the LAN, or use an IP address in {key}."
         return [blocked(key, sentence, advice=advice)]
-    addresses = list(dict.fromkeys(str(entry[4][0]) for entry in found))
+    addresses = list(dict.fromkeys(str(entry[4][0]) for entry in resolved))
     if all(map(is_loopback, addresses)):
         return [loopback_check(key, url, f"{host} ({', '.join(addresses)})")]
     checks = list(judge_url(key, url, host, addresses))
@@ -73,6 +73,7 @@ async def check_url(
 
 
 def judge_url(key: str, url: str, host: str, addresses: Sequence[str]) -> Iterator[Check]:
+    """Yield a warning if the URL uses a DNS name, and one if it uses https. Firmware can fail at both."""
     if not is_ip_address(host):
         yield warning(
             key,
@@ -90,6 +91,7 @@ def judge_url(key: str, url: str, host: str, addresses: Sequence[str]) -> Iterat
 
 
 def loopback_check(key: str, url: str, host: str) -> Check:
+    """Return the blocked check for a URL setting that points to the local machine."""
     sentence = (
         f"{key} is {url}. Hosts cannot reach provd there, because {host} always means the local machine."
     )
@@ -111,11 +113,13 @@ def is_ip_address(host: str) -> bool:
 
 
 def is_loopback(address: str) -> bool:
+    """Whether the IP address is a loopback or unspecified address. An IPv6 zone is ignored."""
     parsed = ip_address(address.partition("%")[0])
     return parsed.is_loopback or parsed.is_unspecified
 
 
 def is_provd(status: int, body: bytes) -> bool:
+    """Whether an HTTP status and body look like the reply of provd's health endpoint."""
     try:
         return status in (200, 503) and json.loads(body[:1000])["status"] in set(Result)
     except (ValueError, LookupError, TypeError):
@@ -126,7 +130,9 @@ def is_provd(status: int, body: bytes) -> bool:
 
 
 async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
-    """Whether the configured member responds with the expected certificate and a correct clock."""
+    """Check that the configured node responds with the expected certificate, and compare its clock with
+    `now`.
+    """
     node = section.existing_node
     if node is None:
         return [ok("cluster", "Not used: proxmox.existing_node is not set.")]
@@ -153,6 +159,10 @@ async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
 
 
 def judge_clock(ahead: float, node: str) -> Check:
+    """Rate the clock difference to `node` as OK, warning or blocked.
+
+    `ahead` is how many seconds this machine is ahead; it is negative if this machine is behind.
+    """
     sentence = (
         f"The clock of this machine is {duration(abs(ahead))} {'ahead of' if ahead > 0 else 'behind'} {node}."
     )
@@ -168,7 +178,7 @@ def judge_clock(ahead: float, node: str) -> Check:
 
 
 def parse_date(text: str) -> datetime | None:
-    """An HTTP date with its zone, or None."""
+    """Parse an HTTP date. Return None if it is invalid or has no time zone."""
     try:
         parsed = parsedate_to_datetime(text)
     except ValueError:

@@ -17,12 +17,14 @@ from provd.store.database import now
 KEY = "server.public_url"
 REQUEST_SECONDS = 20.0
 RETRY_SECONDS, REPEAT_SECONDS = 30.0, 3600.0
-"""Pause after a failure, and after a success."""
+"""The pause after a failed check, and after a successful one."""
 SETTLE_SECONDS = 0.5
-"""Changes of the network come in bursts."""
+"""The delay after a change of the network, because such changes come in bursts."""
 
 
 class BackgroundChecks:
+    """Checks the public URL and the clock periodically, and keeps the latest result of each."""
+
     def __init__(self, config: Config, clock_difference: Callable[[], Awaitable[timedelta | None]]) -> None:
         """`clock_difference` returns how far the cluster's clock is ahead of ours, if known."""
         self._url = config.server.public_url
@@ -37,7 +39,7 @@ class BackgroundChecks:
         """When `clock` was compared with the cluster, if it was."""
 
     async def watch(self) -> None:
-        """Repeat them until cancelled."""
+        """Repeat the checks of the public URL and the clock until cancelled."""
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._watch_url)
             while True:
@@ -45,7 +47,7 @@ class BackgroundChecks:
                 await trio.sleep(_pause_after(self.clock))
 
     async def _watch_url(self) -> None:
-        """Also whenever an address of this machine changes."""
+        """Check the public URL periodically, and whenever an address of this machine changes."""
         with interfaces.changes() as changed:
             while True:
                 self.public_url = await self._check_url()
@@ -54,27 +56,32 @@ class BackgroundChecks:
                     await trio.sleep(SETTLE_SECONDS)
 
     async def _check_url(self) -> Check:
-        right = ok(KEY, f"Hosts use {self._url}.")
+        """Check that provd responds at its public URL. A failure is only a warning if a router or proxy may
+        be in between.
+        """
+        passed = ok(KEY, f"Hosts use {self._url}.")
         if self._is_local:
-            return right
+            return passed
         with trio.move_on_after(REQUEST_SECONDS):
             for check in await check_url(KEY, self._url, None, running=True, health=True):
                 if check.result is Result.BLOCKED:
                     return self._failure(KEY, check.message, check.evidence, check.advice)
-            return right
+            return passed
         return self._failure(KEY, f"{self._url} did not respond in {REQUEST_SECONDS:.0f} s.")
 
     async def _check_clock(self) -> Check:
+        """Compare the clock with the cluster's. If that is unknown, check whether NTP synchronizes it."""
         difference = await self._clock_difference()
         self.clock_compared_at = now() if difference is not None else None
         if difference is not None:
             return judge_clock(-difference.total_seconds(), "the cluster")
-        if self._is_local or (found := check_clock()).result is Result.UNKNOWN:
+        if self._is_local or (ntp := check_clock()).result is Result.UNKNOWN:
             return ok("clock", "There is no cluster to compare the clock with.")
-        return found
+        return ntp
 
 
 def _pause_after(check: Check) -> float:
+    """Return the seconds until the check is repeated: long after an OK result, short after any other."""
     return REPEAT_SECONDS if check.result is Result.OK else RETRY_SECONDS
 
 

@@ -29,7 +29,10 @@ from provd.system.threads import lane
 T = TypeVar("T")
 
 LISTENING = 4.5
-"""Seconds: before its first offer, dnsmasq checks for three seconds whether the address is in use."""
+"""Seconds to wait for DHCP offers.
+
+Before its first one, dnsmasq checks for three seconds whether the address is in use.
+"""
 BRIEF, REMOTE = 10.0, 20.0
 """Time limits in seconds for local checks, and for those that contact other machines."""
 
@@ -40,11 +43,11 @@ NOT_USED = "Not used: pxe.enabled is false."
 
 @frozen(kw_only=True)
 class Environment:
-    """What several checks need."""
+    """The facts about this machine and provd's process that several checks need."""
 
     config: Config
     daemon: Collection[int]
-    """The visible processes of provd."""
+    """The process IDs of the running provd, as far as they are visible."""
     pid: int
     """The process whose capabilities count: provd's, or else this one."""
     local: IPv4Address | None
@@ -61,28 +64,29 @@ async def examine(
     in_daemon: bool = False,
     more: Sequence[Probe] = (),
 ) -> list[Check]:
-    """Run all checks. Safe to cancel; takes `REMOTE` seconds at most.
+    """Run all of the doctor's checks concurrently and return their results.
 
-    `images` lists the installer images, in this thread; without it they are not checked.
-    `listening` is how many seconds to wait for answers to a test packet; None: send none.
-    `in_daemon`: this process is provd itself. `more` needs its parts.
+    It is safe to cancel, and takes `REMOTE` seconds at most. `images` lists the installer images, in this
+    thread; without it they are not checked. `listening` is how many seconds to wait for replies to a DHCP
+    test packet; with None, none is sent. `in_daemon` says that this process is provd itself. `more` are
+    additional checks that need the daemon's parts.
     """
     environment = await in_thread(read_environment, config, images, in_daemon)
     credentials_dir = environ.get("CREDENTIALS_DIRECTORY")
-    here, wired = partial(Probe, seconds=BRIEF), BRIEF + (listening or 0)
+    brief, dhcp_seconds = partial(Probe, seconds=BRIEF), BRIEF + (listening or 0)
     probes = [
-        here(name="interface", run=local(check_interface, config)),
-        here(name="ports", run=local(check_ports, environment)),
-        here(name="privileges", run=local(check_privileges, environment)),
-        Probe(name=dhcp_checks.CHECK, seconds=wired, run=partial(check_wire, environment, listening)),
-        here(name="loaders", run=local(check_loaders, config)),
-        here(name="images", run=partial(check_images, environment)),
-        here(name="disk", run=partial(check_disk, environment)),
+        brief(name="interface", run=local(check_interface, config)),
+        brief(name="ports", run=local(check_ports, environment)),
+        brief(name="privileges", run=local(check_privileges, environment)),
+        Probe(name=dhcp_checks.CHECK, seconds=dhcp_seconds, run=partial(check_wire, environment, listening)),
+        brief(name="loaders", run=local(check_loaders, config)),
+        brief(name="images", run=partial(check_images, environment)),
+        brief(name="disk", run=partial(check_disk, environment)),
         Probe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
         Probe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
         Probe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
-        here(name="clock", run=local(check_own_clock)),
-        here(
+        brief(name="clock", run=local(check_own_clock)),
+        brief(
             name="credentials",
             run=local(
                 storage.check_credentials,
@@ -96,6 +100,7 @@ async def examine(
 
 
 def read_environment(config: Config, images: storage.Images | None, in_daemon: bool) -> Environment:
+    """Gather what the checks share: provd's process IDs, found by its lock file, and its LAN address."""
     locked = port_checks.lock_holders(config.paths.state_dir / "provd.lock")
     daemon = {os.getpid()} if in_daemon else set(locked)
     return Environment(
@@ -108,7 +113,10 @@ def read_environment(config: Config, images: storage.Images | None, in_daemon: b
 
 
 def own_address(config: Config) -> IPv4Address | None:
-    """provd's address on the provisioning network; None if there is none, which `check_interface` reports."""
+    """Return provd's address on the provisioning network, or None if it has none.
+
+    `check_interface` reports that.
+    """
     name, subnet = config.pxe.interface, config.pxe.subnet
     if name is None or subnet is None:
         return None
@@ -119,12 +127,15 @@ def own_address(config: Config) -> IPv4Address | None:
 
 
 async def in_thread(look: Callable[..., T], *arguments: object) -> T:
-    """A disk that hangs blocks the thread, not the doctor."""
+    """Call a blocking function in a thread and return its result.
+
+    A disk that hangs blocks only that thread.
+    """
     return await lane(look).run(partial(look, *arguments))
 
 
 def local(look: Callable[..., Iterable[Check]], *arguments: object) -> Callable[[], Awaitable[list[Check]]]:
-    """Run a synchronous check in a thread."""
+    """Wrap a synchronous check in an async function that runs it in a thread and returns its results."""
     return partial(lane(look).run, lambda: list(look(*arguments)))
 
 
@@ -132,10 +143,12 @@ def local(look: Callable[..., Iterable[Check]], *arguments: object) -> Callable[
 
 
 def check_own_clock() -> Iterable[Check]:
+    """Check whether NTP synchronizes the clock of this machine."""
     return [check_clock()]
 
 
 def check_interface(config: Config) -> Iterable[Check]:
+    """Check that the network is confirmed and, if PXE boot is on, that its interface is up in the subnet."""
     name, subnet = config.pxe.interface, config.pxe.subnet
     if not config.network_confirmed:
         return [unconfirmed_network("interface")]
@@ -145,6 +158,10 @@ def check_interface(config: Config) -> Iterable[Check]:
 
 
 def check_ports(environment: Environment) -> Iterable[Check]:
+    """Check that each port that provd needs is free or used by provd.
+
+    The UDP ports count only with PXE boot.
+    """
     listeners = listening(environment.config)
     if not environment.config.pxe.enabled:
         return [
@@ -165,6 +182,7 @@ def check_ports(environment: Environment) -> Iterable[Check]:
 
 
 def listening(config: Config) -> Sequence[Port]:
+    """Return the TCP ports that provd is configured to listen on: HTTP, images and, if set, HTTPS."""
     purposes = {"server.listen": config.server.listen, "server.image_listen": config.server.image_listen}
     if config.https.listen is not None:
         purposes["https.listen"] = config.https.listen
@@ -180,6 +198,7 @@ def listening(config: Config) -> Sequence[Port]:
 
 
 def check_privileges(environment: Environment) -> Iterable[Check]:
+    """Check that provd, or else this process, may bind the privileged ports that provd needs."""
     ports = {port.number for port in listening(environment.config)}
     if environment.config.pxe.enabled:
         ports |= {DHCP, TFTP, BOOT_SERVER}
@@ -188,6 +207,7 @@ def check_privileges(environment: Environment) -> Iterable[Check]:
 
 
 def check_loaders(config: Config) -> Iterable[Check]:
+    """Check that the iPXE boot loaders are installed, if PXE boot is on."""
     check = "loaders"
     if not config.pxe.enabled:
         return [ok(check, NOT_USED)]
@@ -201,11 +221,12 @@ def check_loaders(config: Config) -> Iterable[Check]:
     names = ", ".join(f"{loader.name} for {kind}" for kind, loader in loaders.usual.items())
     return [
         ok(check, f"Available: {names}."),
-        *(warning(check, f"{each}.", advice=advice) for each in loaders.problems()),
+        *(warning(check, f"{problem}.", advice=advice) for problem in loaders.problems()),
     ]
 
 
 async def check_images(environment: Environment) -> Iterable[Check]:
+    """Check that the installer images are complete. The result is unknown without a list of the images."""
     if environment.images is None:
         return [
             unknown(
@@ -220,6 +241,7 @@ async def check_images(environment: Environment) -> Iterable[Check]:
 
 
 async def check_disk(environment: Environment) -> Iterable[Check]:
+    """Check the free disk space for the state directory and the image directory."""
     paths = environment.config.paths
     known = list(environment.images()) if environment.images else []
     return await local(storage.check_disk, [paths.state_dir, paths.images_dir], known)()
@@ -229,32 +251,36 @@ async def check_disk(environment: Environment) -> Iterable[Check]:
 
 
 async def check_wire(environment: Environment, seconds: float | None) -> Iterable[Check]:
+    """Send a test DHCP DISCOVER on the PXE interface, and rate the replies that arrive within `seconds`.
+
+    With None, the check is skipped.
+    """
     pxe = environment.config.pxe
     if not pxe.enabled or pxe.interface is None or pxe.subnet is None:
         return [ok(dhcp_checks.CHECK, NOT_USED)]
     if seconds is None:
         return [unknown(dhcp_checks.CHECK, "Skipped: no test packet was sent.")]
-    everything = await in_thread(interfaces.interfaces)
-    interface = next((each for each in everything if each.name == pxe.interface), None)
+    nics = await in_thread(interfaces.interfaces)
+    interface = next((nic for nic in nics if nic.name == pxe.interface), None)
     if interface is None or not interface.up or environment.local is None:
         return [unknown(dhcp_checks.CHECK, f"{pxe.interface} cannot send a test packet.")]
     try:
         servers = await probe.ask(interface, seconds)
     except OSError as exc:
         return [probe_failed(exc)]
-    own = {address.ip for each in everything for address in each.addresses}
+    own = {address.ip for nic in nics for address in nic.addresses}
     return dhcp_checks.judge(servers, own, pxe.subnet, interface.name)
 
 
 def probe_failed(exc: OSError) -> Check:
-    """Why no test packet could be sent."""
+    """Return an unknown result that explains why the DHCP test packet could not be sent, with advice."""
     sentence = f"The test packet could not be sent: {exc.strerror}."
     if exc.errno == errno.EADDRINUSE:
         port = Port(transport=Transport.UDP, address="0.0.0.0", number=probe.CLIENT, purpose="DHCP client")
-        found = ", ".join(map(str, port_checks.holders(port))) or "a process that this user cannot see"
+        holders = ", ".join(map(str, port_checks.holders(port))) or "a process that this user cannot see"
         return unknown(
             dhcp_checks.CHECK,
-            f"The test packet could not be sent: {port} is used exclusively by {found}.",
+            f"The test packet could not be sent: {port} is used exclusively by {holders}.",
             advice="Give the interface a static address and stop its DHCP client: provd's address must not "
             "change.",
         )
@@ -266,6 +292,7 @@ def probe_failed(exc: OSError) -> Check:
 
 
 async def check_public_url(environment: Environment) -> Iterable[Check]:
+    """Check that provd's health endpoint responds at `server.public_url`."""
     url = environment.config.server.public_url
     running = bool(environment.daemon)
     return await addresses.check_url(
@@ -274,6 +301,7 @@ async def check_public_url(environment: Environment) -> Iterable[Check]:
 
 
 async def check_image_url(environment: Environment) -> Iterable[Check]:
+    """Check that a web server responds at `proxmox.installer_url` if set, else at `server.image_url`."""
     if environment.config.proxmox.installer_url:
         url, key = environment.config.proxmox.installer_url, "proxmox.installer_url"
         return await addresses.check_url(key, url, environment.local, running=True, health=False)
@@ -284,4 +312,5 @@ async def check_image_url(environment: Environment) -> Iterable[Check]:
 
 
 async def check_cluster(config: Config) -> Iterable[Check]:
+    """Check the certificate and the clock of the configured cluster node."""
     return await addresses.check_node(config.proxmox, clock.now())

@@ -12,15 +12,16 @@ TIMESYNCD = Path("/run/systemd/timesync/synchronized")
 """systemd-timesyncd touches it after it has set the clock (systemd-timesyncd.service(8))."""
 
 TIMEX_SIZE = 256
-"""struct timex has 208 bytes where a long has eight."""
+"""The size of the buffer for struct timex, which has 208 bytes where a long has eight."""
 STATUS_AT = 40
-"""After `modes`, padded, and four longs."""
+"""The offset of `status` in struct timex: after `modes`, padded, and four longs."""
 STA_UNSYNC = 0x40
 
 SET_CLOCK = "Run `timedatectl set-ntp true`, or `apt install chrony`. For a container, do that on its host."
 
 
 def check_clock() -> Check:
+    """Check whether NTP synchronizes the system clock. The result is unknown if the kernel does not tell."""
     try:
         synchronized = TIMESYNCD.exists() or not status() & STA_UNSYNC
     except OSError as exc:
@@ -35,7 +36,10 @@ def check_clock() -> Check:
 
 
 def status() -> int:
-    """The kernel's STA_ bits. Raises `OSError`, for example where a container forbids the call."""
+    """Return the kernel's clock status (STA_ bits).
+
+    Raises `OSError`, for example if a container forbids the call.
+    """
     if sys.maxsize < 2**32:
         raise OSError(errno.ENOSYS, "struct timex is known for 64-bit machines only")
     libc = ctypes.CDLL(None, use_errno=True)

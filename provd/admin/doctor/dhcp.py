@@ -16,7 +16,11 @@ CHECK = "DHCP"
 def judge(
     servers: Sequence[Server], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
 ) -> Iterator[Check]:
-    """`own` are the addresses of this machine, `servers` all that replied on `interface`."""
+    """Yield the checks for the replies to a test DHCP DISCOVER: no DHCP server, several, and each one's
+    offers.
+
+    `own` are the addresses of this machine, and `servers` all that replied on `interface`.
+    """
     dhcp = [server for server in servers if any(offer.address for offer in server.offers)]
     if not dhcp:
         yield blocked(
@@ -37,13 +41,17 @@ def judge(
 
 
 def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
-    gives = [offer for offer in server.offers if offer.address]
+    """Yield the checks for one server's offers, as a DHCP server and as a proxy-DHCP server.
+
+    Warn if it is neither.
+    """
+    leases = [offer for offer in server.offers if offer.address]
     proxies = [offer for offer in server.offers if offer.proxy]
-    if gives:
-        yield from judge_dhcp(server, gives, own, subnet)
+    if leases:
+        yield from judge_dhcp(server, leases, own, subnet)
     if proxies:
         yield judge_proxy(server, proxies, own)
-    if not gives and not proxies:
+    if not leases and not proxies:
         yield warning(
             CHECK,
             f"{name_of(server)} sends offers with neither an address nor option 60, which firmware ignores.",
@@ -54,8 +62,14 @@ def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network)
 def judge_dhcp(
     server: Server, gives: Sequence[Offer], own: Collection[IPv4Address], subnet: IPv4Network
 ) -> Iterator[Check]:
+    """Yield the checks for a DHCP server that assigns addresses: their subnet, and options 60, 66 and 67.
+
+    `gives` are its offers that have an address. `own` are the addresses of this machine.
+    """
     yield ok(
-        CHECK, f"{name_of(server)} assigns addresses.", f"offered {listed(str(o.address) for o in gives)}"
+        CHECK,
+        f"{name_of(server)} assigns addresses.",
+        f"offered {listed(str(offer.address) for offer in gives)}",
     )
     outside = [str(offer.address) for offer in gives if offer.address not in subnet]
     if outside:
@@ -65,7 +79,7 @@ def judge_dhcp(
             advice="Correct pxe.subnet or pxe.interface: provd may be connected to another network.",
         )
     # UEFI then asks that server on port 4011 and gives up (PXE-E18, PXE-E55).
-    if any(o.vendor_class.startswith("PXEClient") and not o.vendor_options for o in gives):
+    if any(offer.vendor_class.startswith("PXEClient") and not offer.vendor_options for offer in gives):
         yield blocked(
             CHECK,
             f"{name_of(server)} sends option 60 = PXEClient with its addresses, so UEFI firmware expects "
@@ -94,6 +108,7 @@ def judge_dhcp(
 
 
 def judge_proxy(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Address]) -> Check:
+    """Return OK if this proxy-DHCP server is on provd's own machine, and a blocked check for any other."""
     files = files_of([offer for offer in proxies if offer.boot_file], server)
     if server.source in own:
         return ok(CHECK, "provd replies as proxy-DHCP server.", f"{name_of(server)} {files}".rstrip())
@@ -107,9 +122,10 @@ def judge_proxy(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Ad
 
 
 def target_of(offer: Offer, server: Server) -> IPv4Address | None:
-    """The server of the boot file: from its URL, else `siaddr`, else option 66, else the DHCP server.
+    """Return the address of the server that has the offer's boot file.
 
-    None for a host name, which is not resolved here.
+    It comes from the file's URL, else `siaddr`, else option 66, else the DHCP server. Return None for a host
+    name, which is not resolved here.
     """
     try:
         if "://" in offer.boot_file:
@@ -122,6 +138,7 @@ def target_of(offer: Offer, server: Server) -> IPv4Address | None:
 
 
 def files_of(offers: Iterable[Offer], server: Server) -> str:
+    """Return the boot files of the offers as comma-separated text, each as a URL or as "FILE on SERVER"."""
     return listed(
         offer.boot_file
         if "://" in offer.boot_file
@@ -131,8 +148,10 @@ def files_of(offers: Iterable[Offer], server: Server) -> str:
 
 
 def name_of(server: Server) -> str:
+    """Return the server's IP address for a message, with its MAC address if that is known."""
     return f"{server.source} ({server.mac})" if server.mac else str(server.source)
 
 
 def listed(words: Iterable[str]) -> str:
+    """Join the words with commas, without duplicates."""
     return ", ".join(dict.fromkeys(words))

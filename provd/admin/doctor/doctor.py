@@ -1,4 +1,6 @@
-"""The doctor inside the daemon: runs the checks one at a time, rate limited, and keeps the last report."""
+"""The doctor inside the daemon: allows one run of the checks at a time, rate limited, and keeps the last
+report.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -29,7 +31,7 @@ RECENT = timedelta(minutes=1)
 """A fault report uses results up to this age."""
 
 USUAL_FILES = {Architecture.BIOS: "undionly.kpxe", Architecture.X64: "snponly.efi"}
-"""For router settings when no loader is installed."""
+"""The boot file names for router settings when no loader is installed."""
 
 
 class TooSoon(Refused):
@@ -42,14 +44,17 @@ class TooSoon(Refused):
 
 @frozen
 class Report:
+    """The results of one run of the checks, and when it ended."""
+
     at: datetime
     checks: Sequence[Check]
 
 
 class Doctor:
-    """`loader_url` returns the folder of the loaders for UEFI HTTP boot; empty: there is none.
+    """Runs the doctor's checks inside the daemon, and keeps the last report.
 
-    `cluster` returns the member that provd uses, which need not be in the configuration.
+    `loader_url` returns the folder of the loaders for UEFI HTTP boot, or an empty text if there is none.
+    `cluster` returns the settings of the node that provd uses, which need not be in the configuration.
     """
 
     def __init__(
@@ -93,7 +98,10 @@ class Doctor:
             self._next = trio.current_time() + PAUSE
 
     async def recent(self) -> Report:
-        """The last report if it is recent. Otherwise one without test packet and power drivers."""
+        """Return a report that is less than a minute old.
+
+        If there is none, run the checks without the DHCP test packet and the power drivers.
+        """
         async with self._passive_lock:
             for report in (self.last, self._passive):
                 if report is not None and abs(clock.now() - report.at) < RECENT:
@@ -102,6 +110,10 @@ class Doctor:
             return self._passive
 
     async def _run(self, listening: float | None, more: Sequence[Probe]) -> Report:
+        """Run the checks and those in `more`, and return the report.
+
+        `listening` is the seconds to wait for DHCP replies; with None, no test packet is sent.
+        """
         config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
         checks = await examine(
             config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
@@ -109,13 +121,17 @@ class Doctor:
         return Report(clock.now(), checks)
 
     async def snippets(self) -> Sequence[Snippet]:
+        """Return the DHCP settings for PXE boot from provd, one snippet for each supported router."""
         return await in_thread(router_snippets, self._config, self._loaders, self._loader_url())
 
 
 def router_snippets(
     config: Config, loaders: Loaders | None = None, loader_url: str = ""
 ) -> Sequence[Snippet]:
-    """For this configuration; none if provd's address on the LAN is unknown."""
+    """Return the DHCP settings for PXE boot from provd, one snippet for each supported router.
+
+    There are none if provd's address on the LAN is unknown.
+    """
     address = own_address(config) or parse_ipv4(urlsplit(config.server.public_url).hostname or "")
     if address is None:
         return ()
@@ -130,6 +146,7 @@ def router_snippets(
 
 
 def files_of(config: Config, loaders: Loaders | None) -> Mapping[Architecture, str]:
+    """Return the boot loader file name for each architecture, or the usual names if none is installed."""
     try:
         known = loaders or load_loaders(config.pxe.loader_dir, config.pxe.loaders)
     except ConfigError:

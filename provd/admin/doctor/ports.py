@@ -1,4 +1,4 @@
-"""This machine: its network interface, its ports and which processes use them, and its privileges."""
+"""Checks this machine: its network interface, its ports and which processes use them, and its privileges."""
 
 import errno
 import os
@@ -19,7 +19,7 @@ from provd.domain.errors import ConfigError
 from provd.system.installation import how_to_grant, in_docker
 
 CAP_NET_BIND_SERVICE, CAP_NET_RAW = 10, 13
-"""Their bits in capabilities(7)."""
+"""The bit numbers of these capabilities, from capabilities(7)."""
 PRIVILEGED_PORTS = 1024
 
 
@@ -43,9 +43,11 @@ class Port:
 
 @frozen(kw_only=True)
 class Holder:
+    """A process that has a socket on a port."""
+
     name: str
     pid: int | None
-    """None: this user cannot see it."""
+    """The process ID, or None if this user cannot see it."""
 
     def __str__(self) -> str:
         return f"{self.name} (pid {self.pid})" if self.pid else self.name
@@ -55,7 +57,7 @@ class Holder:
 
 
 def lan_address(name: str, subnet: IPv4Network) -> IPv4Interface | Check:
-    """The address of the interface in `subnet`, or a blocked check."""
+    """Return the interface's address in `subnet`, or a blocked check if it has none or is missing or down."""
     try:
         interface = find(name)
         address = address_in(interface, subnet)
@@ -69,6 +71,7 @@ def lan_address(name: str, subnet: IPv4Network) -> IPv4Interface | Check:
 
 
 def check_interface(name: str, subnet: IPv4Network) -> Iterator[Check]:
+    """Check that the interface is up with an address in `subnet`, and warn if its netmask differs."""
     address = lan_address(name, subnet)
     if isinstance(address, Check):
         yield address
@@ -86,7 +89,10 @@ def check_interface(name: str, subnet: IPv4Network) -> Iterator[Check]:
 
 
 def check_port(port: Port, daemon: Collection[int]) -> Check:
-    """`daemon` are the processes of provd itself."""
+    """Check that the port is free or used by provd, by trying to bind it.
+
+    `daemon` are provd's process IDs.
+    """
     outcome = bind(port)
     if outcome is None:
         return ok("ports", f"{port} is free.")
@@ -97,9 +103,11 @@ def check_port(port: Port, daemon: Collection[int]) -> Check:
 
 
 def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
-    """Like `check_port`, for the port that provd can share with a DHCP server.
+    """Check that provd can receive DHCP requests on the port: alone, shared with a DHCP server, or on a raw
+    socket.
 
-    `pid` is the process whose capabilities count. See provd/baremetal/pxe/dhcp/sockets.py.
+    `daemon` are provd's process IDs, and `pid` is the process whose capabilities count. See
+    provd/baremetal/pxe/dhcp/sockets.py.
     """
     check = check_port(port, daemon)
     if check.result is not Result.BLOCKED:
@@ -116,7 +124,11 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
 
 
 def judge_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
-    """`certain`: the port is in use. Otherwise this user was not allowed to try it."""
+    """Rate a port that could not be bound by the processes `found` on it: provd itself, another program, or
+    unknown.
+
+    `certain` says that the port is in use. Otherwise this user was not allowed to try it.
+    """
     if any(holder.pid in daemon for holder in found):
         return ok("ports", f"provd listens on {port}.")
     advice = f"Run as root: ss -lnp --{port.transport} 'sport = :{port.number}'"
@@ -154,31 +166,35 @@ def bind(port: Port, *, share: bool = False) -> int | None:
 
 
 def holders(port: Port) -> Sequence[Holder]:
-    """The programs with a socket on that port and address, on any interface."""
+    """Return the processes with a socket on that port and address, on any interface."""
     addresses = {"0.0.0.0", "::", port.address}
-    found = [
+    pids = [
         pid
         for address, number, pid in sockets(port.transport)
         if number == port.number and (address in addresses or port.address in ("0.0.0.0", "::"))
     ]
-    return [Holder(name=name_of(pid), pid=pid) for pid in dict.fromkeys(found)]
+    return [Holder(name=name_of(pid), pid=pid) for pid in dict.fromkeys(pids)]
 
 
 def sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
-    """Address, port and process of each listening socket."""
+    """Yield the address, port and process ID of each listening socket."""
     try:
         connections = psutil.net_connections(transport)
     except FileNotFoundError:
         with suppress(FileNotFoundError):  # Newer kernels hide /proc/self/net too.
             yield from own_sockets(transport)
         return
-    for each in connections:
-        if each.laddr and each.status in (psutil.CONN_LISTEN, psutil.CONN_NONE):
-            yield each.laddr.ip, each.laddr.port, each.pid
+    for connection in connections:
+        if connection.laddr and connection.status in (psutil.CONN_LISTEN, psutil.CONN_NONE):
+            yield connection.laddr.ip, connection.laddr.port, connection.pid
 
 
 def own_sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
-    """The same without /proc/net, which systemd's ProcSubset=pid hides. Only our own have a process id."""
+    """Yield the address, port and process ID of each listening IPv4 socket, from /proc/self/net.
+
+    It needs no /proc/net, which systemd's ProcSubset=pid hides. Only sockets of this process have a process
+    ID.
+    """
     ours = set()
     for entry in Path("/proc/self/fd").iterdir():
         with suppress(OSError):
@@ -193,6 +209,7 @@ def own_sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
 
 
 def name_of(pid: int | None) -> str:
+    """Return the name of the process, or a description if it is invisible (None) or has ended."""
     if pid is None:
         return "a process that this user cannot see"
     try:
@@ -202,9 +219,10 @@ def name_of(pid: int | None) -> str:
 
 
 def lock_holders(lock: Path) -> Collection[int]:
-    """The processes with an flock(2) on that file: provd, for the lock of its state directory.
+    """Return the IDs of the processes with an flock(2) on the file. For the lock of the state directory, that
+    is provd.
 
-    Empty if the file or /proc/locks cannot be read, as under systemd's ProcSubset=pid.
+    The result is empty if the file or /proc/locks cannot be read, as under systemd's ProcSubset=pid.
     """
     try:
         inode = lock.stat().st_ino
@@ -225,7 +243,10 @@ def lock_holders(lock: Path) -> Collection[int]:
 
 
 def check_privileges(pid: int, name: str, ports: Collection[int]) -> Check:
-    """Whether the process `pid` may listen on `ports`. The sentence calls it `name`."""
+    """Check that the process `pid` may listen on the privileged ones of `ports`.
+
+    The message calls it `name`.
+    """
     low = sorted(port for port in ports if port < lowest_free_port())
     wanted = ", ".join(map(str, low))
     check = "privileges"
@@ -249,7 +270,9 @@ def may(pid: int, capability: int) -> bool:
 
 
 def lowest_free_port() -> int:
-    """The first port that needs no capability (ip(7)); systemd's ProcSubset=pid hides the setting."""
+    """Return the first port that needs no capability (ip(7)), or 1024 if the setting is hidden, as by
+    systemd's ProcSubset=pid.
+    """
     try:
         return int(Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").read_text())
     except OSError:

@@ -1,4 +1,4 @@
-"""Whether the power drivers of all hosts answer. Only asks for the power state."""
+"""Checks that the power drivers of all hosts respond. It only queries the power state."""
 
 from collections.abc import Iterable
 
@@ -14,7 +14,10 @@ CHECK = "power"
 
 
 async def check_power(power: PowerControl) -> Iterable[Check]:
-    found = [
+    """Query the power state through each host's drivers, except Wake-on-LAN. Return a warning for each that
+    fails, or else one OK.
+    """
+    drivers = [
         (host, driver)
         for host in power.fleet.store.read(hosts.everyone)
         for driver in power.drivers(host)
@@ -23,6 +26,7 @@ async def check_power(power: PowerControl) -> Iterable[Check]:
     problems: list[Check] = []
 
     async def ask(host: Host, driver: PowerDriver) -> None:
+        """Query the host's power state through the driver, and record a warning if that fails."""
         try:
             await power.state(host, driver)
         except PowerFailed as exc:
@@ -30,8 +34,8 @@ async def check_power(power: PowerControl) -> Iterable[Check]:
             problems.append(warning(CHECK, f"{host.hostname}: {exc}.", advice=advice))
 
     async with trio.open_nursery() as nursery:
-        for host, driver in found:
+        for host, driver in drivers:
             nursery.start_soon(ask, host, driver)
-    if not found:
+    if not drivers:
         return [ok(CHECK, "No power driver is set. Hosts start by Wake-on-LAN or by hand.")]
-    return problems or [ok(CHECK, f"Power drivers that answer: {len(found)}.")]
+    return problems or [ok(CHECK, f"Power drivers that answer: {len(drivers)}.")]

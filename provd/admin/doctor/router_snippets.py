@@ -37,6 +37,8 @@ class BootServer:
 
 @frozen(kw_only=True)
 class Snippet:
+    """The PXE boot settings for one kind of router or DHCP server, for the operator to apply."""
+
     key: str
     router: str
     where: str
@@ -55,28 +57,30 @@ class Match:
 
 
 def snippets(server: BootServer) -> Sequence[Snippet]:
+    """Return the PXE boot settings for each supported router and DHCP server."""
     return [make(server) for make in MAKERS]
 
 
 def matches(server: BootServer) -> Sequence[Match]:
-    """All firmware types with a boot file, in the order of their numbers."""
-    found: dict[str, Match] = {}
+    """Return the client types for which there is a boot file, in the order of their option 93 numbers."""
+    by_tag: dict[str, Match] = {}
     for number, firmware in FIRMWARES.items():
         file = server.files.get(firmware.architecture)
         http = firmware.via is Via.HTTP
         if file is None or (http and not server.loader_url):
             continue
         tag = f"provd-{firmware.architecture}{'-http' * http}"
-        known = found.get(tag)
+        known = by_tag.get(tag)
         name = f"{server.loader_url.rstrip('/')}/{file}" if http else file
-        found[tag] = Match(tag, [*(known.architectures if known else ()), number], name, http)
-    return list(found.values())
+        by_tag[tag] = Match(tag, [*(known.architectures if known else ()), number], name, http)
+    return list(by_tag.values())
 
 
 # --- routers ------------------------------------------------------------------------------------------
 
 
 def dnsmasq(server: BootServer) -> Snippet:
+    """Return the dnsmasq or Pi-hole configuration that makes machines PXE-boot from provd."""
     lines = ["dhcp-match=set:provd-ipxe,175"]
     for match in matches(server):
         lines += [f"dhcp-match=set:{match.tag},option:client-arch,{number}" for number in match.architectures]
@@ -96,6 +100,7 @@ def dnsmasq(server: BootServer) -> Snippet:
 
 
 def openwrt(server: BootServer) -> Snippet:
+    """Return the OpenWrt `uci` commands that make machines PXE-boot from provd."""
     lines = ["uci batch <<'EOF'", "set dhcp.provd_ipxe=match", "set dhcp.provd_ipxe.networkid='provd-ipxe'"]
     lines.append("set dhcp.provd_ipxe.match='175'")
     boots = [("provd_script", f"tag:provd-ipxe,{server.script_url}")]
@@ -128,6 +133,7 @@ def openwrt(server: BootServer) -> Snippet:
 
 
 def isc(server: BootServer) -> Snippet:
+    """Return the ISC dhcpd.conf lines that make machines PXE-boot from provd."""
     lines = [
         "option client-arch code 93 = unsigned integer 16;",
         "option ipxe-features code 175 = string;",
@@ -153,6 +159,7 @@ def isc(server: BootServer) -> Snippet:
 
 
 def kea(server: BootServer) -> Snippet:
+    """Return the Kea client classes that make machines PXE-boot from provd."""
     classes: list[Mapping[str, object]] = [
         {
             "name": "provd-ipxe",
@@ -163,7 +170,7 @@ def kea(server: BootServer) -> Snippet:
     ]
     for match in matches(server):
         numbers = " or ".join(f"option[93].hex == 0x{number:04x}" for number in match.architectures)
-        one: dict[str, object] = {
+        client_class: dict[str, object] = {
             "name": match.tag,
             # The tests are exclusive, because the order of classes depends on the version.
             "test": f"not member('provd-ipxe') and ({numbers})",
@@ -171,10 +178,10 @@ def kea(server: BootServer) -> Snippet:
             "boot-file-name": match.file,
         }
         if match.http:
-            one["option-data"] = [
+            client_class["option-data"] = [
                 {"name": "vendor-class-identifier", "data": "HTTPClient", "always-send": True}
             ]
-        classes.append(one)
+        classes.append(client_class)
     return Snippet(
         key="kea",
         router="Kea",
@@ -184,13 +191,16 @@ def kea(server: BootServer) -> Snippet:
 
 
 def pfsense(server: BootServer) -> Snippet:
+    """Return the values for pfSense's DHCP settings page that make machines PXE-boot from provd."""
     fields = {
         "Enable Network Booting": "yes",
         "Next Server": str(server.address),
         "Default BIOS File Name": server.files.get(Architecture.BIOS, ""),
         "UEFI 64 bit File Name": server.files.get(Architecture.X64, ""),
         "ARM 64 bit File Name": server.files.get(Architecture.ARM64, ""),
-        "UEFI HTTPBoot URL": next((m.file for m in matches(server) if m.tag == "provd-x64-http"), ""),
+        "UEFI HTTPBoot URL": next(
+            (match.file for match in matches(server) if match.tag == "provd-x64-http"), ""
+        ),
     }
     return Snippet(
         key="pfsense",
@@ -202,6 +212,7 @@ def pfsense(server: BootServer) -> Snippet:
 
 
 def opnsense(server: BootServer) -> Snippet:
+    """Return the values for OPNsense's Kea settings page that make UEFI x64 machines PXE-boot from provd."""
     fields = {
         "Next server": str(server.address),
         "TFTP server": str(server.address),
@@ -218,6 +229,7 @@ def opnsense(server: BootServer) -> Snippet:
 
 
 def unifi(server: BootServer) -> Snippet:
+    """Return the values for UniFi's DHCP settings page that make UEFI x64 machines PXE-boot from provd."""
     fields = {
         "Network Boot": "on",
         "Server": str(server.address),
@@ -240,6 +252,7 @@ def unifi(server: BootServer) -> Snippet:
 
 
 def mikrotik(server: BootServer) -> Snippet:
+    """Return the MikroTik RouterOS commands that make machines PXE-boot from provd."""
     # RouterOS expands variables in double quotes.
     script = server.script_url.replace("$", "\\$")
     options = [("provd-server", 66, str(server.address)), ("provd-script", 67, script)]
@@ -275,7 +288,7 @@ def mikrotik(server: BootServer) -> Snippet:
 
 
 def form(fields: Mapping[str, str]) -> str:
-    """The fields of a settings page."""
+    """Format the fields of a settings page as aligned lines of name and value. Empty fields are left out."""
     width = max(len(name) for name in fields)
     return "".join(f"{name:{width}}  {value}\n" for name, value in fields.items() if value)
 

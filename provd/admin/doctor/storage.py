@@ -1,4 +1,4 @@
-"""Files: free disk space, installer images, credentials."""
+"""Checks provd's files: free disk space, installer images and credentials."""
 
 import os
 import shutil
@@ -16,9 +16,9 @@ from provd.proxmox.credentials.files import read_key, read_token
 
 MIB, GIB = 1 << 20, 1 << 30
 USUAL_IMAGE = 2 * GIB
-"""A Proxmox VE 9 ISO is a little smaller."""
+"""The size that is assumed for an image if none is known. A Proxmox VE 9 ISO is a little smaller."""
 LEAST_FREE = 200 * MIB
-"""Below this, the database may fail to save."""
+"""The minimum of free disk space. Below it, the database may fail to save."""
 
 
 @frozen(kw_only=True)
@@ -33,11 +33,15 @@ Images = Callable[[], Iterable[KnownImage]]
 
 
 def check_disk(directories: Iterable[Path], images: Iterable[KnownImage]) -> Iterator[Check]:
+    """Check the free space of each file system that holds one of the directories.
+
+    It is blocked below `LEAST_FREE`, and a warning if another image would not fit.
+    """
     needed = max([size or 0 for image in images for size in image.files.values()] + [0]) or USUAL_IMAGE
     seen: dict[int, Path] = {}
     for directory in directories:
         # Unlike Path.exists, this is False if the user may not see the directory.
-        there = next(each for each in (directory, *directory.parents) if os.path.exists(each))
+        there = next(path for path in (directory, *directory.parents) if os.path.exists(path))
         seen.setdefault(there.stat().st_dev, there)
     for there in seen.values():
         free = shutil.disk_usage(there).free
@@ -52,6 +56,9 @@ def check_disk(directories: Iterable[Path], images: Iterable[KnownImage]) -> Ite
 
 
 def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[Check]:
+    """Check that an installer image exists, that one is the default, and that their files have the right
+    size. With an `installer_url`, no image is needed.
+    """
     check, known = "images", list(images)
     if installer_url:
         yield ok(check, f"Machines download the installer from {installer_url} (proxmox.installer_url).")
@@ -81,18 +88,21 @@ def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[C
 
 
 def file_error(file: Path, size: int | None) -> str:
-    """Why the file is not the expected one; empty: it is."""
+    """Return why the file is missing, empty or not of the expected size, or an empty text if it is fine."""
     try:
-        found = file.stat().st_size
+        actual = file.stat().st_size
     except OSError as exc:
         return f"{file}: {exc.strerror}"
-    if found == 0 or (size is not None and found != size):
-        return f"{file} has {found} bytes, expected {size or 'more'}"
+    if actual == 0 or (size is not None and actual != size):
+        return f"{file} has {actual} bytes, expected {size or 'more'}"
     return ""
 
 
 def check_credentials(section: CredentialsSection, credentials_dir: Path | None) -> Iterator[Check]:
-    """Only of the files that exist. A connected cluster needs none: its credentials are in the database."""
+    """Check that each credential file that exists is readable.
+
+    A connected cluster needs none, because its credentials are in the database.
+    """
     for read, name in (
         (partial(read_credential, section.cluster_password_file, "cluster-password"), "cluster-password"),
         (partial(read_token, section), "cluster-token"),

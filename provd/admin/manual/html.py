@@ -15,12 +15,13 @@ LINKS = {"link_open": "href", "image": "src"}
 
 
 def parser() -> MarkdownIt:
-    """HTML in a page stays text."""
+    """Return a CommonMark parser with tables. It treats HTML in a page as text."""
     return MarkdownIt("commonmark", {"html": False}).enable("table")
 
 
 @cache
 def render(page: Page) -> str:
+    """Return the page as HTML, with anchors on its headings and its links rewritten for the dashboard."""
     markdown = parser()
     tokens = markdown.parse(page.text)
     for token, following in pairwise(tokens):
@@ -29,30 +30,40 @@ def render(page: Page) -> str:
         elif token.type in ("table_open", "fence"):
             token.attrSet("tabindex", "0")  # The keyboard can scroll them.
         token.attrs.pop("style", None)  # The Content-Security-Policy forbids it.
-    for token in (child for one in tokens for child in one.children or ()):
+    for token in (child for block in tokens for child in block.children or ()):
         if attribute := LINKS.get(token.type):
             token.attrSet(attribute, address(page, str(token.attrGet(attribute))))
     return str(markdown.renderer.render(tokens, markdown.options, {}))
 
 
 def anchor(heading: Token) -> str:
-    """As on GitHub and Gitea, so that the same links work there."""
+    """Return the anchor of a heading.
+
+    It is the same as on GitHub and Gitea, so that the same links work there.
+    """
     return re.sub(r"[^\w -]", "", plain_text(heading).lower()).replace(" ", "-")
 
 
 def plain_text(token: Token) -> str:
+    """Return the text of an inline Markdown token without its markup."""
     return "".join(" " if child.type == "softbreak" else child.content for child in token.children or ())
 
 
 def address_of(page: Page) -> str:
+    """Return the URL path of the page in the dashboard."""
     return "/manual" if page.name == START else f"/manual/{page.name}"
 
 
 def address(page: Page, link: str) -> str:
-    """In the dashboard, for a link in `page`."""
+    """Return the dashboard URL for a relative link in `page`.
+
+    External links and plain anchors stay as they are.
+    """
     parts = urlsplit(link)
     if parts.scheme or not parts.path:
         return link
     path = posixpath.normpath(posixpath.join(posixpath.dirname(page.path), parts.path))
-    target = next((address_of(one) for one in pages().values() if one.path == path), f"/manual/files/{path}")
+    target = next(
+        (address_of(other) for other in pages().values() if other.path == path), f"/manual/files/{path}"
+    )
     return f"{target}#{parts.fragment}" if parts.fragment else target

@@ -29,7 +29,7 @@ MERGED: dict[str, str] = {
 class Page:
     name: str
     path: str
-    """Below `root`. Its links are relative to this."""
+    """The path below `root`. The links of the page are relative to it."""
     text: str
 
     @property
@@ -38,7 +38,11 @@ class Page:
 
 
 def root() -> Path:
-    """An installation has a copy of the files in `deploy/debian/manual`. Raises `ConfigError`."""
+    """Return the folder that holds the manual: the installed copy, or else the source tree. Raises
+    `ConfigError`.
+
+    An installation has a copy of the files in `deploy/debian/manual`.
+    """
     here = Path(__file__).parent
     for folder in (here / "files", here.parents[2]):
         if (folder / DOCS).is_dir():
@@ -48,7 +52,7 @@ def root() -> Path:
 
 @cache
 def pages() -> Mapping[str, Page]:
-    """By name, in the order of the table at the end of the README."""
+    """Return all pages by name: the README, then the others in the order of the table at its end."""
     folder = root()
     start = _read(folder, folder / f"{START}.md")
     place = {name: place for place, name in enumerate(re.findall(rf"{DOCS}/([\w-]+)\.md", start.text))}
@@ -58,17 +62,23 @@ def pages() -> Mapping[str, Page]:
 
 @cache
 def chapters() -> Mapping[str, list[Page]]:
-    """Each row of that table is a chapter."""
+    """Return the pages of each chapter by its title.
+
+    Each row of the table at the end of the README is a chapter.
+    """
     rows = re.findall(rf"^\| ([^|\[]+) \|(.*{DOCS}.*)", pages()[START].text, re.MULTILINE)
-    return {title: [one for one in pages().values() if f"({one.path})" in links] for title, links in rows}
+    return {title: [page for page in pages().values() if f"({page.path})" in links] for title, links in rows}
 
 
 @cache
 def attachments() -> Mapping[str, Path]:
-    """By their path below `root`."""
+    """Return the examples, images and other files that pages may link to, by their path below `root`."""
     folder = root()
-    return {file.relative_to(folder).as_posix(): file for one in ATTACHED for file in folder.glob(one)}
+    return {
+        file.relative_to(folder).as_posix(): file for pattern in ATTACHED for file in folder.glob(pattern)
+    }
 
 
 def _read(folder: Path, file: Path) -> Page:
+    """Read a Markdown file as a page whose path is relative to `folder`."""
     return Page(file.stem, file.relative_to(folder).as_posix(), file.read_text(encoding="utf-8"))

@@ -17,7 +17,7 @@ EXCERPT_WORDS = 36
 ABOUT_THE_PROJECT = (START, "benchmarks", "changelog", "development", "tested")
 """These pages mention every subject, so they rank below those that explain one."""
 QUESTION_WORDS = "am can did do does how I me my should what when where which why"
-"""They are rare in a manual, but say nothing about the subject."""
+"""Words that a search ignores. They are rare in a manual, but say nothing about the subject."""
 SYNONYMS = (
     "guest vm vms container lxc ct cts",
     "restart reboot",
@@ -34,15 +34,17 @@ SYNONYMS = (
     "router gateway opnsense pfsense openwrt",
     "login sign",
 )
-"""Each also finds the others of its line, which count half."""
+"""Groups of synonyms. Each word also finds the others of its line, which count half."""
 
 
 @frozen
 class Section:
+    """The part of a page under one heading, which is the unit of the search."""
+
     page: Page
     title: str
     anchor: str
-    """Empty for the top of the page."""
+    """The anchor of its heading, or an empty text for the top of the page."""
     paragraphs: list[str]
     weights: Counter[str]
     """How often it has each stem. Those of titles count several times."""
@@ -56,31 +58,46 @@ class Match:
 
 
 def search(query: str) -> list[Match]:
-    """The best come first. Rare words count most, so that a whole question works too."""
+    """Return the sections that match the query, best first, each with an excerpt.
+
+    Rare words count most, so that a whole question works too.
+    """
     sections = _sections()
-    stems = [one for one in _stems(query) if one not in _stems(QUESTION_WORDS)] or _stems(query)
-    alike = {stem: _alike(stem) for stem in stems}
-    counts = {stem: sum(not alike[stem].isdisjoint(one.weights) for one in sections) for stem in stems}
+    stems = [stem for stem in _stems(query) if stem not in _stems(QUESTION_WORDS)] or _stems(query)
+    alike = {stem: _with_synonyms(stem) for stem in stems}
+    counts = {
+        stem: sum(not alike[stem].isdisjoint(section.weights) for section in sections) for stem in stems
+    }
     rarity = {stem: math.log(1 + len(sections) / count) for stem, count in counts.items() if count}
 
     def score(section: Section) -> float:
+        """Return the BM25 relevance of the section for the query. Pages about the project count half."""
         # This is BM25: repetitions count less and less, and a long section needs more of them.
         weights, needed = section.weights, 0.6 + section.weights.total() / 300
-        hits = {stem: (weights[stem] + sum(weights[it] for it in alike[stem])) / 2 for stem in rarity}
-        found = sum(rarity[it] * hits[it] / (hits[it] + needed) for it in rarity)
-        return found / 2 if section.page.name in ABOUT_THE_PROJECT else found
+        hits = {
+            stem: (weights[stem] + sum(weights[synonym] for synonym in alike[stem])) / 2 for stem in rarity
+        }
+        total = sum(rarity[stem] * hits[stem] / (hits[stem] + needed) for stem in rarity)
+        return total / 2 if section.page.name in ABOUT_THE_PROJECT else total
 
     best = sorted(filter(score, sections), key=score, reverse=True)[:MOST_MATCHES]
-    marked = {it: rarity[stem] for stem in rarity for it in alike[stem]}
-    return [Match(one, _excerpt(one, marked)) for one in best]
+    marked = {synonym: rarity[stem] for stem in rarity for synonym in alike[stem]}
+    return [Match(section, _excerpt(section, marked)) for section in best]
 
 
-def _alike(stem: str) -> set[str]:
+def _with_synonyms(stem: str) -> set[str]:
+    """Return the stem together with the stems of its synonyms."""
     return next((set(stems) for stems in map(_stems, SYNONYMS) if stem in stems), {stem})
 
 
 def _excerpt(section: Section, rarity: Mapping[str, float]) -> list[tuple[str, bool]]:
+    """Return up to `EXCERPT_WORDS` words of the section's best paragraph, each with whether to highlight it.
+
+    `rarity` is the weight of each stem that was searched for.
+    """
+
     def worth(text: str) -> float:
+        """Return the total weight of the distinct searched stems in the text."""
         return sum(rarity.get(stem, 0) for stem in sorted(set(_stems(text))))
 
     words = max(section.paragraphs, key=worth, default="").split()
@@ -92,17 +109,22 @@ def _excerpt(section: Section, rarity: Mapping[str, float]) -> list[tuple[str, b
 
 
 def _stems(text: str) -> list[str]:
-    """`update`, `updates`, `updated` and `updating` have the same stem."""
+    """Return the lowercase stem of each word.
+
+    `update`, `updates`, `updated` and `updating` have the same stem.
+    """
     words = re.findall(r"[^\W_]+", re.sub(r"\blog(?:s|ged|ging)? in\b", "login", text.lower()))
     return [re.sub(r"(?<=...)(?:ings?|ies|ied|ed|es|e|y|(?<!s)s)$", "", word) for word in words]
 
 
 @cache
 def _sections() -> list[Section]:
+    """Return the sections of all pages of the manual."""
     return [section for page in pages().values() for section in _split(page)]
 
 
 def _split(page: Page) -> Iterator[Section]:
+    """Yield the sections of a page, one for each heading, with their paragraphs and stem counts."""
     parts: list[tuple[str, str, list[str]]] = [(page.title, "", [])]
     for before, token in pairwise(parser().parse(page.text)):
         paragraphs = parts[-1][2]

@@ -1,1 +1,5 @@
-"""Lets provd survive its machine: encrypted copies of its state, and a takeover from one of them."""
+"""Backups of provd: encrypted copies of its state on the nodes or in a directory, and the restore from one.
+
+The recovery of a dead node is in `provd.recovery`, and the configuration backups of nodes are in
+`provd.host_os.config_backup`.
+"""

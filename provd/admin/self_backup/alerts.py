@@ -1,4 +1,4 @@
-"""What the owner has to know about the copies of provd."""
+"""The alerts about the backups of provd."""
 
 from collections.abc import Iterator
 from datetime import timedelta
@@ -16,47 +16,60 @@ from provd.store.database import now
 NAME = "recovery"
 OPEN = Action(label="Open Recovery", href="/recovery#provd", command="provd recovery status")
 GRACE = timedelta(minutes=40)
-"""provd tries twice more in this time, so the restart of a node is no alarm."""
+"""The delay before an alert is notified.
+
+provd tries twice more in this time, so the reboot of a node causes none.
+"""
 LONG_GRACE = timedelta(hours=20)
-"""The owner may still be setting provd up, or the only other node may sleep."""
+"""The delay for problems that can wait: the owner may still be setting provd up, or the only other node may
+sleep.
+"""
 
 
 def of_copies(recovery: Recovery) -> Iterator[Finding]:
-    """Without a cluster or a directory, provd has no place for copies and no saved settings to lose."""
+    """Yield the alerts about provd's own backups: it is locked out or outdated, or backups are off, failing
+    or overdue.
+
+    Without a cluster or a directory, provd has no place for backups and no configuration backups to lose.
+    """
     copies, check = recovery.copies, recovery.check()
     state, has_cluster = copies.state, copies.contents.access.exists
     yield from (
-        Unseen(name=NAME, subject="failing", fact=one.name) for one in copies.places if one.is_offline
+        Unseen(name=NAME, subject="failing", fact=place.name) for place in copies.places if place.is_offline
     )
     if check is None:
         return
     if copies.lockout.is_locked_out:  # It has an event of its own.
         yield from (_alert(check), Unseen(name=NAME))
     elif state.is_outdated:
-        found = _alert(check, "outdated", Event.CONCERN_BEGAN)
-        yield from (evolve(found, is_urgent=True, grace=timedelta()), Unseen(name=NAME))
+        alert = _alert(check, "outdated", Event.CONCERN_BEGAN)
+        yield from (evolve(alert, is_urgent=True, grace=timedelta()), Unseen(name=NAME))
     else:
         gaps = list(_gaps(recovery)) if copies.key is not None and (has_cluster or state.directory) else []
-        if has_cluster and not any(isinstance(one, Alert) and one.check == check for one in gaps):
+        if has_cluster and not any(isinstance(gap, Alert) and gap.check == check for gap in gaps):
             yield evolve(_alert(check, event=Event.CONCERN_BEGAN), grace=LONG_GRACE)
         yield from gaps
 
 
 def _gaps(recovery: Recovery) -> Iterator[Finding]:
+    """Yield an alert if the backups of provd are overdue, or else if saving them fails in some places."""
     state, places, at = recovery.copies.state, recovery.copies.places, now()
     if (check := check_copies(state, places, at)) is None:
         return
-    failing = frozenset(one.name for one in places if one.has_failed)
+    failing = frozenset(place.name for place in places if place.has_failed)
     if overdue(state, places, at):
         yield evolve(_alert(check, "overdue", Event.RECOVERY_OVERDUE), facts=failing)
         yield Unseen(name=NAME, subject="failing")
     elif failing:
-        # A NAS may sleep each night, and gets its copy when it wakes.
-        lasting = failing - {one.name for one in places if one.kind is Kind.DIRECTORY and is_recent(one, at)}
+        # A NAS may sleep each night, and gets its backup when it wakes.
+        lasting = failing - {
+            place.name for place in places if place.kind is Kind.DIRECTORY and is_recent(place, at)
+        }
         yield evolve(_alert(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
 
 
 def _alert(check: Check, subject: str = "", event: Event | None = None) -> Alert:
+    """Return an alert about provd's backups with the message of `check`, which links to the page Recovery."""
     return Alert(
         name=NAME, subject=subject, message=check.message, action=OPEN, check=check, event=event, grace=GRACE
     )

@@ -1,4 +1,4 @@
-"""A provd that is locked out, or whose state is older than its copies, changes no machine.
+"""Keeps provd from changing any machine while it is locked out, or while its state is older than its backups.
 
 Only evidence counts. A cluster that does not respond takes nothing away, because provd has to bring it back.
 """
@@ -16,9 +16,12 @@ from provd.domain.errors import StoreError
 from provd.store.admin.authority import Authority
 
 FRESH_SECONDS = 30.0
-"""How long a look counts. A machine asks several times while it boots."""
+"""How long the result of a check is reused. A machine asks several times while it boots."""
 SURVEY_SECONDS = 3.0
-"""Then all members are searched for copies, so one that hangs does not use up the time of the look."""
+"""The time limit for learning which nodes are online.
+
+After it, all nodes are searched for backups, so one that hangs does not use up the time of the check.
+"""
 
 LOCKED_OUT = (
     f"{lockout.MESSAGE} {lockout.ADVICE} Cancel its operations first. If no node runs any more, restart provd"
@@ -28,19 +31,27 @@ OUTDATED = f"provd has found copies of a newer state, so it changes no machine. 
 
 @define(eq=False)
 class CheckedAuthority(Authority):
+    """Decides whether provd may change machines, by checking for a lockout and for newer backups."""
+
     copies: Copies
     _looked_at: float = field(init=False, default=-inf)
     _looked_with: object = field(init=False, default=None)
-    """The credentials of that look. New ones can show more."""
+    """The credentials of the last check. New ones can show more."""
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
 
     @property
     def refusal(self) -> str:
+        """Why provd must not change any machine (it is locked out or its state is outdated), or an empty
+        text.
+        """
         if self.copies.lockout.is_locked_out:
             return LOCKED_OUT
         return OUTDATED if self.copies.state.is_outdated else ""
 
     async def look(self) -> None:
+        """Update `refusal`: check for a lockout and, the first time with these credentials, for newer
+        backups. A result is reused for `FRESH_SECONDS`.
+        """
         async with self._looking:
             credentials = self.copies.lockout.access.credentials
             is_first = credentials != self._looked_with
@@ -48,21 +59,30 @@ class CheckedAuthority(Authority):
                 return
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(self.copies.lockout.look)
-                # The first request can come before `Copies` has looked by itself.
+                # The first request can come before `Copies` has searched by itself.
                 if is_first and self.copies.key is not None:
                     await self._search_copies()
             self._looked_at, self._looked_with = trio.current_time(), credentials
 
     async def check_after_pause(self) -> None:
+        """Update `refusal`, and search for newer backups even while backups are off.
+
+        The state may be from before they were turned on.
+        """
         await self.look()
         if self.copies.key is None and self.copies.admin.key is not None and not self.refusal:
             await self._search_copies()
 
     async def _search_copies(self) -> None:
+        """Search the nodes and the directory for backups newer than this state, within a time limit.
+
+        Database errors are ignored.
+        """
         with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
             await self.copies.look(SURVEY_SECONDS)
 
     async def save_copy(self) -> str:
+        """Make a backup of provd now, if backups are on. Return why that failed, or an empty text."""
         try:
             return await self.copies.secure()
         except StoreError as exc:

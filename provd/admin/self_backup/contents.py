@@ -1,4 +1,4 @@
-"""What a copy has: the database, the sealing key, the YAML files and the credentials."""
+"""Writes a backup of provd: the database, the sealing key, the YAML files and the credentials."""
 
 import json
 import os
@@ -35,13 +35,15 @@ SPARE = 64 << 20
 
 
 def require_room(directory: Path, needed: int) -> None:
-    """Raises `StoreError`."""
+    """Raise `StoreError` unless the directory has `needed` bytes free, plus `SPARE`."""
     if (free := disk_usage(directory).free) < needed + SPARE:
         raise StoreError(f"{directory} has {size(free)} free, but needs {size(needed + SPARE)}")
 
 
 @frozen(eq=False)
 class Contents:
+    """The parts of the running provd from which a backup is made."""
+
     config: Config
     environ: Mapping[str, str]
     settings: Settings
@@ -53,24 +55,31 @@ class Contents:
 
     @property
     def cluster_name(self) -> str:
-        """Empty: there is none, or provd has not reached it yet."""
+        """The name of the cluster, or an empty text if there is none or provd has not reached it yet."""
         if (created := self.access.created) is not None:
             return created.name if created.exists else ""
-        return next((one.cluster for one in self.store.read(node_machines.current)), "")
+        return next((machine.cluster for machine in self.store.read(node_machines.current)), "")
 
     @property
     def version(self) -> str:
-        """It changes with the YAML files."""
+        """A text that changes whenever a YAML file does: their modification times."""
         paths = (self.config.source, self.server_types.path)
         return " ".join(str(path.stat().st_mtime_ns) for path in paths if path.is_file())
 
     async def write(self, target: Path, key: CopyKey, at: datetime) -> None:
-        """Write a copy and verify it. It uses the directory of `target` for its work. Raises `StoreError`."""
+        """Write an encrypted backup of provd to `target` and verify it.
+
+        It uses the directory of `target` for its work. Raises `StoreError`.
+        """
         ssh_key = self.access.credentials.key
         summary = Summary(taken_at=at, cluster=self.cluster_name, ssh_key=ssh_key.seed if ssh_key else b"")
         database = target.with_name(DATABASE)
 
         def write(manifest: bytes) -> None:
+            """Dump the database, write the encrypted backup with the other files, and verify it.
+
+            It blocks.
+            """
             stored = self.store.path.parent.glob(f"{self.store.path.name}*")
             require_room(target.parent, 2 * sum(path.stat().st_size for path in stored))
             # With a connection of its own, because this takes seconds for a long history.
@@ -88,8 +97,11 @@ class Contents:
             raise StoreError(f"provd cannot create a copy: {exc}") from exc
 
     def _manifest(self) -> bytes:
+        """Return the JSON manifest of a backup: the address and token for the cluster, and the settings that
+        the YAML files set.
+        """
         known, section = self.access.credentials, self.access.section
-        values, left = file_settings(
+        values, only_in_files = file_settings(
             self.settings.layers, self.config, self.server_types, self.notifier, credentials_dir(self.environ)
         )
         manifest = {
@@ -98,27 +110,34 @@ class Contents:
             "token": known.token.text.reveal() if known.token else "",
             "has_password": known.password is not None,
             "settings": values,
-            "only_in_files": left,
+            "only_in_files": only_in_files,
         }
         return json.dumps(manifest, indent=2).encode()
 
     def _files(self) -> Iterator[tuple[str, bytes]]:
-        """Each under its own path. Raises `ConfigError` for one that exists and cannot be read."""
+        """Yield the archive name and content of each YAML file, script and credential file.
+
+        Each is under its own path below `FILES`. Raises `ConfigError` for one that exists and cannot be read.
+        """
         named = self.config.credentials
         paths = [
             *(self.config.source, self.server_types.path, *self.server_types.path.parent.glob("scripts/*")),
             *(named.cluster_password_file, named.cluster_token_file, named.cluster_ssh_key_file),
             named.infrastructure_token_file,
-            *(file for one in self.config.notify.values() for file in (one.url_file, one.secret_file)),
+            *(
+                file
+                for target in self.config.notify.values()
+                for file in (target.url_file, target.secret_file)
+            ),
             *(
                 getattr(driver, "password_file", None)
-                for one in self.server_types.from_file.values()
-                for driver in one.power
+                for server_type in self.server_types.from_file.values()
+                for driver in server_type.power
             ),
         ]
         if (directory := credentials_dir(self.environ)) is not None:
             paths += [path for path in directory.iterdir() if path.name != CREDENTIAL_NAME]
-        for path in {Path(os.path.abspath(one)) for one in paths if one is not None and not one.is_dir()}:
+        for path in {Path(os.path.abspath(file)) for file in paths if file is not None and not file.is_dir()}:
             try:
                 with suppress(FileNotFoundError):
                     yield f"{FILES}{path}", read_file(path, LARGEST_FILE)

@@ -1,4 +1,4 @@
-"""The copies in a directory of provd's machine, such as the mount of a NAS."""
+"""The backups of provd in a directory of its machine, such as the mount of a NAS."""
 
 import errno
 import filecmp
@@ -23,7 +23,7 @@ from provd.system.threads import lane
 T = TypeVar("T")
 
 MARKER = ".provd-copies"
-"""Without it, the directory is only the empty mount point of a share."""
+"""The file that marks the directory. Without it, the directory is only the empty mount point of a share."""
 MOUNTS = Path("/proc/self/mounts")
 SECONDS = 900.0
 FIRST_SECONDS = 20.0
@@ -31,31 +31,41 @@ SILENT = "it does not respond"
 
 
 async def prepare(directory: Path) -> None:
-    """Mark a directory that the owner has named. Raises `StoreError`."""
+    """Create the marker file in the backup directory that the owner has named. Raises `StoreError`."""
     await _in_thread(directory, (directory / MARKER).touch, FIRST_SECONDS)
 
 
 async def list_copies(directory: Path, seconds: float) -> dict[str, int]:
-    """The size of each, by name. Raises `StoreError`."""
+    """Return the size of each backup in the directory, by file name.
+
+    Raises `StoreError`, also after `seconds`.
+    """
 
     def read() -> dict[str, int]:
         _require_mounted(directory)
-        return {one.name: one.stat().st_size for one in directory.iterdir() if is_copy(one.name)}
+        return {file.name: file.stat().st_size for file in directory.iterdir() if is_copy(file.name)}
 
     return await _in_thread(directory, read, seconds)
 
 
 async def fetch_copy(directory: Path, name: str, target: Path) -> None:
-    """Raises `StoreError`."""
+    """Copy the backup `name` from the directory to `target`. Raises `StoreError`."""
     draft = trio.Path(target.with_name(name))  # A thread that wakes up late must not write to `target`.
     await _in_thread(directory, lambda: shutil.copyfile(directory / name, draft), SECONDS)
     await draft.replace(target)
 
 
 async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bool:
-    """Returns whether the directory is on another machine. Raises `StoreError`."""
+    """Copy a backup into the directory, verify it, and delete the `replaced` files.
+
+    Return whether the directory is on another machine. Raises `StoreError`.
+    """
 
     def put() -> bool:
+        """Write the backup under a temporary name, compare and rename it, and delete the replaced files.
+
+        Return whether the directory is remote.
+        """
         _require_mounted(directory)
         require_room(directory, copy.stat().st_size)
         draft = directory / f"provd-{owner_of(copy.name)}.partial"
@@ -78,12 +88,18 @@ async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bo
 
 
 def is_remote(directory: Path, mounts: str) -> bool:
-    """A second disk, or a directory that a container gets from its node, dies with the machine."""
+    """Whether the directory is on a network file system, according to `mounts` (/proc/self/mounts).
+
+    A second disk, or a directory that a container gets from its node, dies with the machine.
+    """
     return is_on_network(_mount_of(directory, mounts)[2])
 
 
 async def read_server(directory: Path) -> str:
-    """The address or name of its file server. Empty: it has no single one. Raises `StoreError`."""
+    """Return the address or name of the directory's file server, or an empty text if it has no single one.
+
+    Raises `StoreError`.
+    """
 
     def read() -> str:
         _require_mounted(directory)
@@ -95,18 +111,29 @@ async def read_server(directory: Path) -> str:
 
 
 def _mount_of(directory: Path, mounts: str) -> list[str]:
+    """Return the fields of the line in `mounts` for the file system that holds the directory, or three empty
+    texts.
+    """
     rows = [line.split(" ") for line in mounts.splitlines()]
     by_target = {Path(row[1].replace(r"\040", " ")): row for row in rows}
-    return next((by_target[one] for one in (directory, *directory.parents) if one in by_target), ["", "", ""])
+    return next(
+        (by_target[path] for path in (directory, *directory.parents) if path in by_target), ["", "", ""]
+    )
 
 
 def _require_mounted(directory: Path) -> None:
+    """Raise `StoreError` if the directory lacks its marker file, as when the share is not mounted."""
     if not (directory / MARKER).exists():
         raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
 
 
 async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> T:
-    """A share whose server is down can block a thread for ever. A caller in a hurry does not wait for it."""
+    """Run blocking `work` on the directory in a thread, for `seconds` at most. A timeout or `OSError` becomes
+    a `StoreError`.
+
+    A share whose server is down can block a thread for ever. A caller with a short limit does not wait for
+    it.
+    """
     if seconds <= FIRST_SECONDS and lane(directory).is_stuck:
         raise StoreError(SILENT)
     try:

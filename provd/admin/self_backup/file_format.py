@@ -1,4 +1,7 @@
-"""The format of a copy, which deploy/docs/recovery.md describes. All functions block, in bounded memory."""
+"""The file format of a backup of provd, which deploy/docs/recovery.md describes.
+
+All functions block, in bounded memory.
+"""
 
 import gzip
 import io
@@ -22,46 +25,52 @@ from provd.domain.errors import Refused
 MAGIC = b"provd copy 1\n"
 PIECE = 1 << 20
 HEAD_BYTES = 512
-"""The summary ends within so many bytes."""
+"""The size of a backup's header. The summary ends within it."""
 KEEP = 3
-"""Copies in each place."""
+"""The number of backups that are kept in each place."""
 
 HEAD = ".head"
-"""Follows the name of a copy, for a file that has only its first `HEAD_BYTES`."""
+"""The suffix after the name of a backup, for a file that has only its first `HEAD_BYTES`."""
 
 _NAME = re.compile(r"provd-[1-8][0-9]{7}T[0-9]{6}Z(-[0-9a-f]{8}){1,2}\.copy")
-"""With the time, a random part that release 0.6 lacks, and the ID of the provd that it is from."""
+"""The name of a backup: the time, a random part that release 0.6 lacks, and the ID of the provd that wrote
+it.
+"""
 _STAMP = "%Y%m%dT%H%M%SZ"
 _FINAL = sodium.crypto_secretstream_xchacha20poly1305_TAG_FINAL
 
 
 class BadCopy(Refused):
-    """The file is damaged, incomplete, or no copy."""
+    """The file is damaged, incomplete, or not a backup of provd."""
 
 
 class OtherKey(BadCopy):
-    """It was made with another recovery key."""
+    """The backup was made with another recovery key."""
 
 
 @frozen(kw_only=True)
 class Summary:
+    """The first message of a backup, which can be decrypted from its header alone."""
+
     taken_at: datetime
     cluster: str
-    """Empty: there was none."""
+    """The name of the cluster, or an empty text if there was none."""
     ssh_key: bytes = field(repr=False)
-    """The seed of provd's key, or empty. It fetches the copy from a cluster that cannot add a key."""
+    """The seed of provd's SSH key, or empty. It fetches the backup from a cluster that cannot add a key."""
 
 
 def stamp(at: datetime) -> str:
+    """Format the time for a file name, in UTC, like 20250131T120000Z."""
     return at.astimezone(UTC).strftime(_STAMP)
 
 
 def file_name(at: datetime, owner: str) -> str:
+    """Return a new name for a backup file, from the time, a random part and the ID of this provd."""
     return f"provd-{stamp(at)}-{secrets.token_hex(4)}-{owner}.copy"
 
 
 def is_copy(name: str) -> bool:
-    """Or the head of one."""
+    """Whether this is the file name of a backup of provd, or of the header of one."""
     try:
         return bool(_NAME.fullmatch(copy_of(name)) and time_of(name))
     except ValueError:
@@ -69,26 +78,34 @@ def is_copy(name: str) -> bool:
 
 
 def outdated(names: Iterable[str], newest: str, keyed_at: datetime) -> list[str]:
-    """The files that `newest` replaces, with all that have a former key. Those of another provd stay."""
-    own = sorted(one for one in names if is_copy(one) and owner_of(one) == owner_of(newest))
-    older = [one for one in own if one != newest and copy_of(one) <= copy_of(newest)]
-    usable = [one for one in older if not one.endswith(HEAD) and time_of(one) >= keyed_at]
-    return [one for one in older if newest.endswith(HEAD) or one not in usable[1 - KEEP :]]
+    """Return the files among `names` that `newest` makes obsolete. Those of another provd stay.
+
+    `KEEP` backups remain, with `newest`. Older headers go, and so do backups from before `keyed_at`, which
+    have a former key. If `newest` is a header, all older files go.
+    """
+    own = sorted(name for name in names if is_copy(name) and owner_of(name) == owner_of(newest))
+    older = [name for name in own if name != newest and copy_of(name) <= copy_of(newest)]
+    usable = [name for name in older if not name.endswith(HEAD) and time_of(name) >= keyed_at]
+    return [name for name in older if newest.endswith(HEAD) or name not in usable[1 - KEEP :]]
 
 
 def copy_of(name: str) -> str:
+    """Return the name of the backup that a file belongs to, by removing the suffix of a header."""
     return name.removesuffix(HEAD)
 
 
 def owner_of(name: str) -> str:
+    """Return the ID of the provd that wrote the backup, from its file name."""
     return copy_of(name).removesuffix(".copy").rpartition("-")[2]
 
 
 def time_of(name: str) -> datetime:
+    """Return the time in the file name of a backup."""
     return datetime.fromisoformat(name.split("-")[1])
 
 
 def write_copy(target: IO[bytes], key: CopyKey, summary: Summary, files: Mapping[str, Path | bytes]) -> None:
+    """Write an encrypted backup to `target`: the summary, then a gzipped tar archive of `files`."""
     writer = _Writer(target, key)
     about = {
         "taken_at": summary.taken_at.isoformat(),
@@ -111,12 +128,12 @@ def write_copy(target: IO[bytes], key: CopyKey, summary: Summary, files: Mapping
 
 
 def read_summary(head: bytes, key: CopyKey) -> Summary:
-    """From the first `HEAD_BYTES` of a copy. Raises `BadCopy`."""
+    """Decrypt the summary from the first `HEAD_BYTES` of a backup. Raises `BadCopy`."""
     return _summary(next(_messages(io.BytesIO(head), key)))
 
 
 def verify(path: Path, key: CopyKey) -> Summary:
-    """Decrypt all of it. Raises `BadCopy`."""
+    """Decrypt the whole backup to prove that it is intact, and return its summary. Raises `BadCopy`."""
     with path.open("rb") as source:
         messages = _messages(source, key)
         summary = _summary(next(messages))
@@ -126,7 +143,10 @@ def verify(path: Path, key: CopyKey) -> Summary:
 
 
 def unpack(path: Path, key: CopyKey, directory: Path) -> Summary:
-    """Nothing is written before the whole copy is verified. Raises `BadCopy` and `OSError`."""
+    """Extract a backup into `directory` and return its summary.
+
+    Nothing is written before the whole backup is verified. Raises `BadCopy` and `OSError`.
+    """
     summary = verify(path, key)
     with path.open("rb") as source:
         messages = _messages(source, key)
@@ -145,6 +165,7 @@ def unpack(path: Path, key: CopyKey, directory: Path) -> Summary:
 
 
 def _summary(message: bytes) -> Summary:
+    """Parse the JSON summary that is the first message of a backup."""
     about = json.loads(message)
     return Summary(
         taken_at=datetime.fromisoformat(about["taken_at"]),
@@ -154,7 +175,13 @@ def _summary(message: bytes) -> Summary:
 
 
 def _messages(source: IO[bytes], key: CopyKey) -> Iterator[bytes]:
+    """Yield the decrypted messages of a backup file.
+
+    Raises `BadCopy` if it is damaged, incomplete or has another key.
+    """
+
     def read(count: int) -> bytes:
+        """Read exactly `count` bytes. Raises `BadCopy` if the file ends before."""
         if len(data := source.read(count)) < count:
             raise BadCopy("it is incomplete")
         return data
@@ -179,6 +206,8 @@ def _messages(source: IO[bytes], key: CopyKey) -> Iterator[bytes]:
 
 
 class _Writer(io.RawIOBase):
+    """A stream that writes the start of a backup file, and then encrypts all data into it."""
+
     def __init__(self, target: IO[bytes], key: CopyKey) -> None:
         self._target = target
         self._state = sodium.crypto_secretstream_xchacha20poly1305_state()
@@ -189,16 +218,20 @@ class _Writer(io.RawIOBase):
         return True
 
     def write(self, data: Any) -> int:
+        """Encrypt and write up to `PIECE` bytes of the data, and return how many that were."""
         piece = bytes(data[:PIECE])
         self.push(piece)
         return len(piece)
 
     def push(self, message: bytes, tag: int = 0) -> None:
+        """Encrypt one message and write it with its length in front."""
         sealed = sodium.crypto_secretstream_xchacha20poly1305_push(self._state, message, tag=tag)
         self._target.write(len(sealed).to_bytes(4) + sealed)
 
 
 class _Reader(io.RawIOBase):
+    """A readable stream over a sequence of decrypted messages."""
+
     def __init__(self, messages: Iterator[bytes]) -> None:
         self._messages = messages
         self._piece = io.BytesIO()

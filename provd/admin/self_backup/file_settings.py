@@ -1,4 +1,7 @@
-"""What the YAML files set, as stored settings. A recovered provd needs them, and cannot write to /etc."""
+"""Converts what the YAML files set to stored settings.
+
+A recovered provd needs them, and cannot write to /etc.
+"""
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -21,9 +24,11 @@ Json = dict[str, Any]
 def file_settings(
     layers: Layers, config: Config, types: ServerTypes, notifier: Notifier, credentials: Path | None
 ) -> tuple[Json, list[str]]:
-    """The values by key, and what only a file can set."""
+    """Return what the YAML files set as stored settings by key, with their secrets, and descriptions of what
+    only a file can set.
+    """
     values = layers.file_values()
-    left: list[str] = []
+    file_only: list[str] = []
     for name, target in config.notify.items():
         key = f"{keys.NOTIFY}.{name}"
         if layers.line_of(key) is None:
@@ -34,20 +39,24 @@ def file_settings(
         elif secret := target.secret or read_credential(target.secret_file, f"notify-{name}", credentials):
             value |= {"webhook": target.webhook.reveal(), "secret": secret.reveal()}
         if any(rules.target_errors(name, input_parser.parse(NotifyTarget, value, PARSER))):
-            left.append(f"the notification target {name}")
+            file_only.append(f"the notification target {name}")
         else:
             values[key] = value
     try:
         for name, value, is_whole in _server_types(types, credentials):
             values[f"{keys.SERVER_TYPES}.{name}"] = value
-            left += [] if is_whole else [f"the power drivers of the server type {name}"]
+            file_only += [] if is_whole else [f"the power drivers of the server type {name}"]
     except (ConfigError, InputErrors):
-        left.append(f"the server types, because {types.path.name} had an error")
-    return values, left
+        file_only.append(f"the server types, because {types.path.name} had an error")
+    return values, file_only
 
 
 def _server_types(types: ServerTypes, credentials: Path | None) -> Iterator[tuple[str, Json, bool]]:
-    """Each with whether it has kept its power drivers."""
+    """Yield each server type of the file as name, value with its passwords, and whether it has kept its power
+    drivers.
+
+    It loses them if they cannot be stored as a setting.
+    """
     if not types.from_file:
         return
     written = cast("Mapping[str, Mapping[str, Json]]", Document(types.path).as_json(ServerTypesFile))

@@ -1,6 +1,7 @@
 """After a recovery: gives provd its own key and token, and locks the former provd out.
 
-That needs a cluster with quorum. Until then it is owed, and provd uses the access of the former one.
+That needs a cluster with quorum. Until then the handover is pending, and provd uses the access of the former
+one.
 """
 
 import json
@@ -36,27 +37,35 @@ _CONTEXT = "recovery/former"
 
 @frozen
 class Former:
-    """The credentials that the cluster has to refuse."""
+    """The credentials of the former provd, which the cluster has to refuse."""
 
     keys: Sequence[bytes] = field(default=(), repr=False)
-    """Their seeds."""
+    """The seeds of its SSH keys."""
     tokens: Sequence[ApiToken] = ()
 
     def seal(self, seal: Seal) -> bytes:
-        values = [[one.hex() for one in self.keys], [one.text.reveal() for one in self.tokens]]
+        """Return the keys and tokens encrypted, for the database."""
+        values = [[seed.hex() for seed in self.keys], [token.text.reveal() for token in self.tokens]]
         return seal.seal(json.dumps(values).encode(), _CONTEXT)
 
     @classmethod
     def open(cls, sealed: bytes | None, seal: Seal) -> "Former":
-        """Empty if there are none, or the sealing key is lost."""
+        """Decrypt the stored credentials.
+
+        The result is empty if there are none, or the sealing key is lost.
+        """
         with suppress(StoreError):
             keys, tokens = json.loads(seal.open(sealed or b"", _CONTEXT))
-            return cls([bytes.fromhex(one) for one in keys], [ApiToken.parse(Secret(one)) for one in tokens])
+            return cls(
+                [bytes.fromhex(seed) for seed in keys], [ApiToken.parse(Secret(text)) for text in tokens]
+            )
         return cls()
 
 
 @define(kw_only=True, eq=False)
 class Handover:
+    """Replaces the former provd's access to the cluster with new credentials after a recovery."""
+
     access: ClusterAccess
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -68,9 +77,11 @@ class Handover:
 
     @property
     def is_owed(self) -> bool:
+        """Whether the former provd's credentials still have to be removed from the cluster."""
         return self.fleet.store.read_cached(self_backup.state).sealed_former is not None
 
     async def serve(self) -> None:
+        """Retry the handover, with growing pauses, until the former provd is locked out."""
         failures = 0
         while self.is_owed:
             try:
@@ -81,23 +92,26 @@ class Handover:
                 await trio.sleep(min(retry_delay(failures), LONGEST_PAUSE))
 
     async def _hand_over(self) -> None:
+        """Get new credentials if needed, remove those of the former provd, verify that they are refused, and
+        record that. Raises `ClusterFailed`, for example without quorum.
+        """
         former = Former.open(self.fleet.store.read(self_backup.state).sealed_former, self.seal)
         api = await self.connection.member()
         status = await api.status()
         if status.name is None or not status.quorate:
             raise ClusterFailed("the cluster has no quorum, so it is read-only")
-        online = {one.name for one in status.nodes if one.online}
-        members = {one.name: one for one in self.connection.remembered() if one.name in online}
-        if api.node_name not in members:
+        online = {node.name for node in status.nodes if node.online}
+        nodes = {node.name: node for node in self.connection.remembered() if node.name in online}
+        if api.node_name not in nodes:
             raise ClusterFailed(f"provd does not know the address of {api.node_name}")
         key = self.access.credentials.key
         if key is not None and key.seed in former.keys:
-            await self._get_own_access(members[api.node_name])
-        removed = await self._lock_out(former, members[api.node_name])
-        for member in members.values():
+            await self._get_own_access(nodes[api.node_name])
+        removed = await self._lock_out(former, nodes[api.node_name])
+        for node in nodes.values():
             for seed in former.keys:
-                if await self.verifier.accepts_key(member, KeyPair(seed, "of the former provd")):
-                    raise ClusterFailed(f"{member.name} still accepts the SSH key of the former provd")
+                if await self.verifier.accepts_key(node, KeyPair(seed, "of the former provd")):
+                    raise ClusterFailed(f"{node.name} still accepts the SSH key of the former provd")
 
         def save(change: Change) -> None:
             self_backup.update(change.db, sealed_former=None, other_access=())
@@ -106,45 +120,56 @@ class Handover:
 
         await self.fleet.change(save, deletes_secrets=True)
 
-    async def _get_own_access(self, member: KnownNode) -> None:
-        """Both are saved when they have worked. The next attempt replaces those of an interrupted one."""
-        if running := [one for one in self.fleet.store.read(operations.active) if not one.paused]:
+    async def _get_own_access(self, node: KnownNode) -> None:
+        """Create a new SSH key and API token for provd through this node, and save them once both have
+        worked.
+
+        Raises `ClusterFailed` while an operation runs. The next attempt replaces those of an interrupted one.
+        """
+        if running := [
+            operation for operation in self.fleet.store.read(operations.active) if not operation.paused
+        ]:
             raise ClusterFailed(
                 f"{running[0].kind} {running[0].id} of {running[0].hostname} has to end first"
             )
         user, row = self.access.own_user, self.access.created
         key = KeyPair.generate(user)
-        async with self.admin.open_node(member.name) as session:
+        async with self.admin.open_node(node.name) as session:
             await session.run(commands.add_key_command(key))
             token = await create_token(session, user)
         if not (
-            await self.verifier.accepts_key(member, key) and await self.verifier.accepts_token(member, token)
+            await self.verifier.accepts_key(node, key) and await self.verifier.accepts_token(node, token)
         ):
-            raise ClusterFailed(f"{member.name} does not accept provd's new SSH key and API token")
+            raise ClusterFailed(f"{node.name} does not accept provd's new SSH key and API token")
 
         def save(change: Change) -> None:
+            """Store the new key and token. Raises `ClusterFailed` if the access has changed meanwhile."""
             if row is None or self.access.created != row:
                 raise ClusterFailed("provd's access to the cluster has changed meanwhile")
             self.access.plan(change.db, row.name, row.first_host, key)
-            self.access.set_created(change.db, member.address, member.fingerprint, token)
+            self.access.set_created(change.db, node.address, node.fingerprint, token)
             message = f"provd has its own SSH key, and the API token {token.name}"
             change.note(NewActivity(event=Event.CLUSTER_TOKEN_RENEWED, message=message))
 
         await self.fleet.change(save, deletes_secrets=True)
 
-    async def _lock_out(self, former: Former, member: KnownNode) -> list[str]:
-        """It also removes credentials that the former provd got after its last copy."""
+    async def _lock_out(self, former: Former, node: KnownNode) -> list[str]:
+        """Remove the keys, tokens and users of other provds from the cluster, and return their names.
+
+        It also removes credentials that the former provd got after its last backup. Raises `ClusterFailed` if
+        a former token still works.
+        """
         own = self.access.credentials
-        accepts = partial(self.verifier.accepts_token, member)
-        tokens = [one for one in former.tokens if one != own.token and await accepts(one)]
-        async with self.admin.open_node(member.name) as session:
-            found = await find_others(session, own)
+        accepts = partial(self.verifier.accepts_token, node)
+        tokens = [token for token in former.tokens if token != own.token and await accepts(token)]
+        async with self.admin.open_node(node.name) as session:
+            others = await find_others(session, own)
             # An administrator may have given them any name.
-            named = [one.name for one in tokens if one.user not in found.users]
+            named = [token.name for token in tokens if token.user not in others.users]
             keys = {KeyPair(seed, "").body: "of the copy" for seed in former.keys}
-            found = evolve(found, tokens=sorted({*found.tokens, *named}), keys={**keys, **found.keys})
-            await remove_others(session, found, own)
+            others = evolve(others, tokens=sorted({*others.tokens, *named}), keys={**keys, **others.keys})
+            await remove_others(session, others, own)
         for token in tokens:
             if await accepts(token):
-                raise ClusterFailed(f"{member.name} still accepts the API token {token.name}")
-        return found.names or ["nothing"]
+                raise ClusterFailed(f"{node.name} still accepts the API token {token.name}")
+        return others.names or ["nothing"]

@@ -1,6 +1,6 @@
-"""Tells the copies that this state has written from those of a later state of the same provd.
+"""Tells the backups that this state of provd has written from those of a later state of the same provd.
 
-A state records each name before it writes the copy, and each name has a random part. So no clock decides.
+A state records each name before it writes the backup, and each name has a random part. So no clock decides.
 """
 
 from collections.abc import Iterable, Mapping
@@ -14,22 +14,26 @@ from provd.store.admin.self_backup import State
 from provd.store.database import Db
 
 REMEMBERED = 1000
-"""Names. A copy that is older than all of them counts as known."""
+"""How many names of backups are remembered. A backup that is older than all of them counts as known."""
 ANYWHERE = ""
+"""The place that is recorded for a backup that is known wherever it is."""
 
 
 @frozen
 class History:
+    """The backups that this state of provd knows, as pairs of name and place."""
+
     owner: str
     state: State
     known: frozenset[tuple[str, str]]
 
     @classmethod
     def read(cls, db: Db, owner: str) -> "History":
+        """Read from the database which backups the provd with the ID `owner` knows."""
         return cls(owner, self_backup.state(db), self_backup.known_copies(db))
 
     def is_newer(self, name: str, place: str) -> bool:
-        """Whether this provd has written the file in a state that it has lost."""
+        """Whether this provd wrote the backup file in a later state, which it has lost."""
         until, copy = self.state.known_until, copy_of(name)
         return (
             owner_of(name) == self.owner
@@ -38,40 +42,55 @@ class History:
         )
 
     def own(self, names: Iterable[str], place: str) -> list[str]:
-        """The only files that this state may delete."""
-        return [one for one in names if owner_of(one) == self.owner and not self.is_newer(one, place)]
+        """Return the names of the backup files that are from this provd and not from a later state.
+
+        Only these may be deleted.
+        """
+        return [name for name in names if owner_of(name) == self.owner and not self.is_newer(name, place)]
 
     def replaced(self, newest: str, place: str, names: Iterable[str]) -> list[str]:
-        """The files that go when the place has verified `newest`."""
+        """Return the files among `names` to delete once the place has verified the backup `newest`."""
         return outdated(self.own(names, place), newest, self.state.keyed_at or time_of(newest))
 
     def newer(self, files: Mapping[str, Iterable[str]]) -> dict[str, list[str]]:
-        """By place."""
-        found = {at: sorted(one for one in names if self.is_newer(one, at)) for at, names in files.items()}
-        return {place: names for place, names in found.items() if names}
+        """Return the backup files that a later state of this provd wrote, by place.
+
+        Places without any are left out.
+        """
+        by_place = {
+            at: sorted(name for name in names if self.is_newer(name, at)) for at, names in files.items()
+        }
+        return {place: names for place, names in by_place.items() if names}
 
 
 def newer_until(state: State) -> datetime | None:
-    """The time in the name of the last copy that this state has not written."""
+    """Return the time in the name of the latest backup that a later state wrote, or None if none is known."""
     return max((time_of(name) for names in state.newer.values() for name in names), default=None)
 
 
 def newer_places(state: State) -> list[str]:
-    """Without the nodes that have only a head."""
-    return sorted(at for at, names in state.newer.items() if not all(one.endswith(HEAD) for one in names))
+    """Return the places that have a whole backup of a later state.
+
+    Nodes that have only a header are left out.
+    """
+    return sorted(at for at, names in state.newer.items() if not all(name.endswith(HEAD) for name in names))
 
 
 def holds_back(state: State) -> bool:
-    """An outdated state writes no copy, unless one of its own looks like the newest already.
+    """Whether this state must not write a backup, because that would hide the backups of a later state.
 
-    Then the next one tells a recovery that it is outdated.
+    If one of its own looks like the newest already, it does write: the next one tells a recovery that it is
+    outdated.
     """
     until = newer_until(state)
     return until is not None and (state.named_at is None or state.named_at < until)
 
 
 def remember(db: Db, copies: Iterable[tuple[str, str]]) -> None:
-    """Each is a name and its place. Later copies replace them."""
+    """Record backups as known to this state, each as name and place, so that later backups replace them.
+
+    Only the latest `REMEMBERED` are kept.
+    """
     for name, place in copies:
         self_backup.add_known_copy(db, name, place)
         _name_after(db, time_of(name))
@@ -80,7 +99,10 @@ def remember(db: Db, copies: Iterable[tuple[str, str]]) -> None:
 
 
 def discard_newer(db: Db) -> None:
-    """It includes their predecessors in places that are offline."""
+    """Discard the backups of a later state: count them as known, so that new backups replace them.
+
+    That includes their predecessors in places that are offline.
+    """
     if (until := newer_until(self_backup.state(db))) is not None:
         _know_until(db, until)
         _name_after(db, until)
@@ -88,8 +110,10 @@ def discard_newer(db: Db) -> None:
 
 
 def _name_after(db: Db, at: datetime) -> None:
+    """Make sure that future backups are named with a time after `at`."""
     self_backup.update(db, named_at=max(at, self_backup.state(db).named_at or at))
 
 
 def _know_until(db: Db, at: datetime) -> None:
+    """Record that all backups named with a time up to `at` count as known. The limit never moves back."""
     self_backup.update(db, known_until=max(at, self_backup.state(db).known_until or at))

@@ -1,4 +1,4 @@
-"""When copies are made. The directory has a duty of its own, so a NAS that hangs delays no node."""
+"""The background jobs that back up provd. The directory has its own, so a NAS that hangs delays no node."""
 
 from datetime import timedelta
 

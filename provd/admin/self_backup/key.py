@@ -1,4 +1,4 @@
-"""The recovery key, which only the owner has, and the key of the copies, which provd derives from it."""
+"""The recovery key, which only the owner has, and the key of provd's backups, which is derived from it."""
 
 import re
 import secrets
@@ -16,7 +16,7 @@ FIELD = "recovery_key"
 FILE_NAME = "provd-recovery-key.txt"
 RANDOM_BYTES, CHECK_BYTES = 16, 4
 LENGTH = 32
-"""Characters of Base32."""
+"""The length of a recovery key in Base32 characters."""
 ID_BYTES = 8
 
 _FILE = """\
@@ -37,7 +37,7 @@ _LOOKALIKES = str.maketrans("018", "OIB")
 
 
 def _any_text(value: object) -> Secret:
-    """Other secrets must not have line breaks."""
+    """Accept any text as a secret, also one with line breaks, which other secrets must not have."""
     return Secret(sent_text(value))
 
 
@@ -46,26 +46,32 @@ KeyText = Annotated[Secret, _any_text, object]
 
 @frozen
 class CopyKey:
+    """The key that encrypts the backups of provd."""
+
     secret: bytes = field(repr=False)
 
     @property
     def id(self) -> bytes:
-        """It tells a copy with another key from a damaged one."""
+        """A short hash of the key. It tells a backup with another key from a damaged one."""
         return sha256(b"provd key id" + self.secret).digest()[:ID_BYTES]
 
 
 def new_recovery_key() -> Secret:
-    """Eight groups of four characters."""
+    """Generate a random recovery key with a checksum, as eight groups of four characters."""
     value = secrets.token_bytes(RANDOM_BYTES)
     return Secret("-".join(re.findall("....", b32encode(value + _checksum(value)).decode())))
 
 
 def key_file(key: Secret) -> str:
+    """Return the text of the file in which the owner keeps the recovery key, with instructions."""
     return _FILE.format(key=key.reveal())
 
 
 def parse_recovery_key(text: Secret) -> CopyKey:
-    """Finds the key anywhere in `text`, by its checksum. Raises `Invalid` without quoting the text."""
+    """Find the recovery key anywhere in `text` by its checksum, and derive the key of the backups from it.
+
+    Raises `Invalid` without quoting the text.
+    """
     letters = re.sub("[^A-Z2-7]", "", text.reveal().upper().translate(_LOOKALIKES))
     for start in range(len(letters) - LENGTH + 1):
         decoded = b32decode(letters[start : start + LENGTH])

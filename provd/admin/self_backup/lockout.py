@@ -21,9 +21,9 @@ from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 
 SECONDS = 10.0
-"""For all members. A machine may be waiting, and a member takes 3 s to refuse a token."""
+"""The time limit for asking all nodes. A machine may be waiting, and a node takes 3 s to refuse a token."""
 HEAD_START = 1.0
-"""Seconds in which only the first member is asked."""
+"""Seconds in which only the first node is asked."""
 EVERY = 60.0
 
 MESSAGE = (
@@ -37,14 +37,18 @@ ADVICE = (
 
 
 class Verdict(Enum):
+    """What a node makes of provd's credentials."""
+
     ACCEPTED = auto()
     REFUSED = auto()
     NO_QUORUM = auto()
-    """The member accepts the token, but can have missed a takeover."""
+    """The node accepts the token, but can have missed a takeover."""
 
 
 @define(eq=False)
 class Lockout:
+    """Tracks whether the cluster refuses both provd's API token and its SSH key."""
+
     access: ClusterAccess
     connection: ClusterConnection
     monitor: ClusterMonitor
@@ -55,10 +59,13 @@ class Lockout:
 
     @property
     def is_locked_out(self) -> bool:
+        """Whether the cluster has refused the credentials that provd currently has."""
         return self._refused == self.access.credentials
 
     async def serve(self) -> None:
-        """Look after each check of the cluster that has found no quorum, and while provd is locked out."""
+        """Until cancelled, test the credentials after each check of the cluster that fails or finds no
+        quorum, and while provd is locked out.
+        """
         seen = None
         while True:
             changed = self.fleet.change_signal.next()
@@ -71,7 +78,11 @@ class Lockout:
                 await changed.wait()
 
     async def look(self) -> bool:
-        """A refusal counts unless another member disproves it. Without a response, nothing changes."""
+        """Test provd's credentials on the nodes, and return whether it is locked out. A new lockout is
+        logged.
+
+        A refusal counts unless another node disproves it. Without a response, nothing changes.
+        """
         known = self.access.credentials
         if known.token is None or known.key is None:
             return False
@@ -86,13 +97,21 @@ class Lockout:
         return self.is_locked_out
 
     async def _ask_all(self, token: ApiToken, key: KeyPair) -> set[Verdict]:
-        """A node that provd is installing has no say: it does not have the credentials yet."""
+        """Try the credentials on the known nodes until one accepts them or time runs out, and return the
+        verdicts.
+
+        A node that provd is installing is not asked: it does not have the credentials yet.
+        """
         gone, verdicts = self.fleet.store.read(departures.gone), set[Verdict]()
-        members = [one for one in self.connection.remembered() if one.name.lower() not in gone]
+        nodes = [node for node in self.connection.remembered() if node.name.lower() not in gone]
         undecided = trio.Event()
 
         async def ask(member: KnownNode) -> None:
-            if member is not members[0]:
+            """Add one node's verdict, giving the first node a head start.
+
+            Cancel the others once one accepts.
+            """
+            if member is not nodes[0]:
                 with trio.move_on_after(HEAD_START):
                     await undecided.wait()
             with suppress(OutsideFailed):
@@ -103,12 +122,15 @@ class Lockout:
 
         with trio.move_on_after(SECONDS):
             async with trio.open_nursery() as nursery:
-                for member in members:
-                    nursery.start_soon(ask, member)
+                for node in nodes:
+                    nursery.start_soon(ask, node)
         return verdicts
 
     async def ask(self, member: KnownNode, token: ApiToken, key: KeyPair) -> Verdict:
-        """Raises `OutsideFailed` if the member does not tell."""
+        """Try the API token on a node and, if it is refused, the SSH key.
+
+        Raises `OutsideFailed` if the node does not tell.
+        """
         async with open_client(fingerprint=member.fingerprint) as client:
             with suppress(LoginRefused):
                 api = ApiClient.at(member.address, self.verifier.api_port, client)

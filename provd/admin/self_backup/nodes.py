@@ -1,4 +1,7 @@
-"""The copies on the nodes' own disks. All functions raise `OutsideFailed`; the caller sets the deadline."""
+"""The backups of provd on the nodes' own disks.
+
+All functions raise `OutsideFailed`; the caller sets the deadline.
+"""
 
 import re
 from base64 import b64decode
@@ -41,19 +44,25 @@ async def on_each(
     work: Callable[[Session], Awaitable[T]],
     seconds: float = BRIEF_SECONDS,
 ) -> tuple[dict[str, T], dict[str, str]]:
-    """The results and the errors, by node. It has its own deadlines."""
+    """Run `work` in an SSH session on each node, and return the results and the errors by node.
+
+    Each node has `seconds` after the login.
+    """
     return await on_named(open_node, dict.fromkeys(names, work), seconds)
 
 
 async def on_named(
     open_node: OpenNode, work: Mapping[str, Callable[[Session], Awaitable[T]]], seconds: float
 ) -> tuple[dict[str, T], dict[str, str]]:
-    """The same, with other work for each node."""
+    """Run each node's own `work` in an SSH session, a few at a time, and return the results and the errors by
+    node. Each node has `seconds` after the login.
+    """
     results: dict[str, T] = {}
     problems: dict[str, str] = {}
     limit = trio.CapacityLimiter(AT_ONCE)
 
     async def visit(name: str) -> None:
+        """Log in to one node, run its work within the time limits, and record the result or the error."""
         try:
             async with limit:
                 with trio.fail_after(LOGIN_SECONDS) as scope:
@@ -70,13 +79,16 @@ async def on_named(
 
 
 async def list_copies(session: Session) -> dict[str, int]:
-    """The size of each copy and head, by name."""
+    """Return the size of each backup and header on the node, by file name."""
     rows = (line.partition(" ") for line in (await _run(session, "list")).splitlines())
     return {name: int(count) for name, _, count in rows if is_copy(name) and count.isdecimal()}
 
 
 async def read_heads(root: ApiClient) -> list[bytes]:
-    """The start of each copy, newest first. It needs only root's password, and no quorum."""
+    """Return the header of each backup on the node, newest first.
+
+    It needs only root's password, and no quorum.
+    """
     done = await run_as_root(root, _command("heads", str(HEAD_BYTES)))
     if done.exit_status != 0:
         raise ClusterFailed(f"{root.node_name} could not list {DIRECTORY}. Try another node, or a file")
@@ -84,7 +96,10 @@ async def read_heads(root: ApiClient) -> list[bytes]:
 
 
 async def put_copy(session: Session, copy: Path) -> None:
-    """It gets its name only after it is verified."""
+    """Upload a backup to the node if it has enough free space.
+
+    The file gets its name only after its checksum is verified.
+    """
     blocks = re.fullmatch(r"([0-9]+) ([0-9]+)\n", await _run(session, "begin"))
     if blocks is None:
         raise SshFailed("it did not report its free space")
@@ -100,12 +115,16 @@ async def put_copy(session: Session, copy: Path) -> None:
 
 
 async def put_head(session: Session, copy: Path) -> None:
+    """Upload only the header of a backup to the node."""
     async with await trio.open_file(copy, "rb") as source:
         await _run(session, "put", copy.name + HEAD, stdin=await source.read(HEAD_BYTES))
 
 
 async def fetch_copy(session: Session, name: str, length: int, target: Path) -> None:
-    """Also raises `OSError`."""
+    """Download the backup `name` from the node to `target`, accepting `length` bytes at most.
+
+    Also raises `OSError`.
+    """
     async with (
         await trio.open_file(target, "wb") as file,
         session.open_stream(_command("read", name)) as out,
@@ -124,10 +143,12 @@ async def remove_copies(session: Session, names: Collection[str]) -> None:
 
 
 def _command(*arguments: str) -> str:
+    """Return the shell command that runs nodes.sh on the backup directory with these arguments."""
     return shell(_SCRIPT, DIRECTORY, *arguments)
 
 
 async def _run(session: Session, *arguments: str, stdin: bytes = b"") -> str:
+    """Run nodes.sh on the node with these arguments and return its output. Raises `SshFailed` if it fails."""
     done = await session.run(_command(*arguments), stdin)
     if done.exit_status != 0:
         raise SshFailed(done.last_lines or f"exit status {done.exit_status} in {DIRECTORY}")

@@ -1,4 +1,4 @@
-"""The parts of the recovery, and its one check."""
+"""Wires up the parts that back up and restore provd, and checks them as a whole."""
 
 from attrs import frozen
 
@@ -26,6 +26,8 @@ OTHER_PROVD = warning(
 
 @frozen(kw_only=True, eq=False)
 class Recovery:
+    """The parts that back up provd, restore it, and take over from a former provd."""
+
     copies: Copies
     search: Search
     restorer: Restorer
@@ -35,6 +37,9 @@ class Recovery:
     def build(
         cls, contents: Contents, connector: ClusterConnector, admin: ClusterAdmin, monitor: ClusterMonitor
     ) -> "Recovery":
+        """Create and connect the parts for backups, the search for other provds, the restore and the
+        handover.
+        """
         access, connection, fleet = contents.access, connector.connection, connector.fleet
         copies = Copies(
             contents=contents,
@@ -58,8 +63,11 @@ class Recovery:
         )
 
     def check(self) -> Check | None:
-        """The most urgent problem. None: provd would survive, or the owner has declined. It does no I/O
-        except for small queries."""
+        """Return the most urgent problem with provd's own backups and recovery.
+
+        Return None if provd would survive its machine, or the owner has declined backups. It does no I/O
+        except for small queries.
+        """
         state = self.copies.state
         if self.copies.lockout.is_locked_out:
             return blocked(NAME, lockout.MESSAGE, advice=lockout.ADVICE)
@@ -80,8 +88,8 @@ class Recovery:
                 "Keep it off. provd locks it out as soon as the cluster has quorum.",
             )
         if self.copies.key is not None or state.declined:
-            found = check_copies(state, self.copies.places, now()) if self.copies.key is not None else None
-            return found or (OTHER_PROVD if state.other_access else None)
+            problem = check_copies(state, self.copies.places, now()) if self.copies.key is not None else None
+            return problem or (OTHER_PROVD if state.other_access else None)
         if state.other_copies:
             return warning(
                 NAME,

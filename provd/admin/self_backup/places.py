@@ -1,4 +1,4 @@
-"""Records which places have the last copy, and why the others lack it."""
+"""Records which places (nodes, directory) have the latest backup of provd, and why the others lack it."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import datetime
@@ -16,6 +16,8 @@ from provd.store.host_changes import Change
 
 @frozen
 class Copy:
+    """A backup file on provd's own disk, with the marker of the changes that it includes."""
+
     file: Path
     taken_at: datetime
     mark: str
@@ -29,19 +31,23 @@ def record_nodes(
     problems: Mapping[str, str],
     change: Change,
 ) -> None:
-    """`copy` is None if it could not be written."""
-    known = {one.name: one for one in self_backup.places(change.db)}
+    """Record which nodes hold the latest backup of provd, which failed and which are offline, and log the
+    result.
+
+    `copy` is None if the backup could not be written.
+    """
+    known = {place.name: place for place in self_backup.places(change.db)}
     before = {name: known.get(name) or Place(name=name, kind=Kind.NODE) for name in members}
     self_backup.forget_places(change.db, Kind.NODE)
-    for name, one in before.items():
-        one = evolve(one, problem=problems.get(name, ""), is_offline=False)
+    for name, place in before.items():
+        place = evolve(place, problem=problems.get(name, ""), is_offline=False)
         if copy is not None and name in holders:
-            one = evolve(one, taken_at=copy.taken_at, is_elsewhere=name in survey.elsewhere)
+            place = evolve(place, taken_at=copy.taken_at, is_elsewhere=name in survey.elsewhere)
         elif name not in problems:
             if len(holders) == HOLDERS:
                 continue
-            one = one.offline()
-        self_backup.put_place(change.db, one)
+            place = place.offline()
+        self_backup.put_place(change.db, place)
     if copy is not None:
         self_backup.update(change.db, tried_at=copy.taken_at, mark=copy.mark)
     done = [name for name in holders if copy and copy.file.name not in survey.files[name]]
@@ -49,6 +55,10 @@ def record_nodes(
 
 
 def record_directory(path: str, new: Place | None, problem: str, change: Change) -> None:
+    """Record and log the result of saving a backup in the directory: its `new` state, or else the `problem`.
+
+    It does nothing if the directory was changed or backups were turned off meanwhile.
+    """
     state = self_backup.state(change.db)
     if state.directory == path and state.sealed_key is not None:
         before = place_of_directory(self_backup.places(change.db), path)
@@ -57,17 +67,18 @@ def record_directory(path: str, new: Place | None, problem: str, change: Change)
 
 
 def place_of_directory(places: Iterable[Place], path: str) -> Place:
-    return next((one for one in places if one.name == path), Place(name=path, kind=Kind.DIRECTORY))
+    """Return the record of the backup directory among `places`, or a new empty one."""
+    return next((place for place in places if place.name == path), Place(name=path, kind=Kind.DIRECTORY))
 
 
 def _report(
     change: Change, done: Sequence[str], before: Iterable[Place], problems: Mapping[str, str]
 ) -> None:
-    """Each place is reported when it begins to fail."""
+    """Log the places on which a backup was saved, and warn once for each place that begins to fail."""
     if done:
         message = f"saved and verified a copy of provd on {listed(done)}"
         change.note(NewActivity(event=Event.RECOVERY_COPIED, message=message))
-    for one in before:
-        if one.name in problems and not one.has_failed:
-            message = f"no copy of provd was saved on {one.name}: {problems[one.name]}"
+    for place in before:
+        if place.name in problems and not place.has_failed:
+            message = f"no copy of provd was saved on {place.name}: {problems[place.name]}"
             change.note(NewActivity(event=Event.RECOVERY_NOT_COPIED, message=message, level=Level.WARNING))

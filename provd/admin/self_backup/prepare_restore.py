@@ -1,4 +1,4 @@
-"""Prepares the state in an unpacked copy for this machine."""
+"""Prepares the state in an unpacked backup of provd for this machine."""
 
 import json
 import secrets
@@ -39,20 +39,27 @@ OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts", "
 
 @frozen(kw_only=True, eq=False)
 class Adoption:
+    """An unpacked backup of provd, with what is needed to adapt it to this machine."""
+
     present: Contents
     unpacked: Path
     summary: Summary
     source: str
     skipped: list[str]
     passed: list[tuple[str, str]]
-    """The name and place of later copies that this state may replace."""
+    """The name and place of later backups that this state may replace."""
     contact: KnownNode | None
-    """A member that the operator has just verified, if provd is not connected."""
+    """A node that the operator has just verified, if provd is not connected."""
     at: datetime
     by: str
 
     async def prepare(self, *, replace: bool) -> list[str]:
-        """Returns what the operator has to know. Raises `NeedsAnswer` and `StoreError`."""
+        """Adapt the unpacked database to this machine: pause its operations, and merge cluster access and
+        settings.
+
+        Return the notes for the operator. Raises `NeedsAnswer` if this provd has a state of its own and
+        `replace` is false, and `StoreError`.
+        """
         present, seal = self.present, Seal((self.unpacked / STATE_FILE_NAME).read_bytes())
         manifest = json.loads((self.unpacked / MANIFEST).read_bytes())
         (self.unpacked / MANIFEST).unlink()
@@ -74,6 +81,7 @@ class Adoption:
             has_cluster = present.access.exists
 
             def write(db: Db) -> list[str]:
+                """Make all changes to the unpacked database, and return the notes for the operator."""
                 paused = takeover.stand_still(db, PAUSED)
                 takeover.keep(db, rows)
                 own_access.set_user(db, own_user)
@@ -81,7 +89,7 @@ class Adoption:
                 self._adopt_settings(db, seal, manifest["settings"])
                 notes = [
                     *self.skipped,
-                    *(f"Paused {one.noun} {one.id} of {one.hostname}: resume or cancel it" for one in paused),
+                    *(f"Paused {op.noun} {op.id} of {op.hostname}: resume or cancel it" for op in paused),
                     *self._notes(db, manifest, has_cluster=has_cluster),
                 ]
                 self._record(db, former.seal(seal) if former.keys or former.tokens else None, notes)
@@ -90,7 +98,11 @@ class Adoption:
             return await store.write(write, deletes_secrets=True)
 
     def _own_state(self, hostnames: set[str]) -> Iterator[str]:
-        """What is more than a new installation that has imported the members."""
+        """Yield descriptions of what this provd would lose: hosts other than `hostnames`, past operations,
+        and its own backups.
+
+        A new installation that has only imported the nodes has none of them.
+        """
         store = self.present.store
         if others := sorted(store.read(hosts.hostnames) - hostnames):
             yield f"the hosts {listed(others)}"
@@ -108,7 +120,11 @@ class Adoption:
         seal: Seal,
         manifest: dict[str, Any],
     ) -> Former:
-        """The present access if there is one, else that of the copy. Returns what has to be locked out."""
+        """Write the access to the cluster into the restored database: the present one if there is one, else
+        that of the backup.
+
+        Return the former credentials, which have to be locked out.
+        """
         seed = self.summary.ssh_key
         token = ApiToken.parse(Secret(manifest["token"])) if manifest["token"] else None
         own_access.set_sealed_token(db, None)
@@ -131,12 +147,15 @@ class Adoption:
             nodes.remember(db, [contact] if contact else [])
         earlier = Former.open(self_backup.state(db).sealed_former, seal)
         return Former(
-            [one for one in {*earlier.keys, seed} if one and (own.key is None or one != own.key.seed)],
-            [one for one in (*earlier.tokens, token) if one is not None and one != own.token],
+            [key for key in {*earlier.keys, seed} if key and (own.key is None or key != own.key.seed)],
+            [former for former in (*earlier.tokens, token) if former is not None and former != own.token],
         )
 
     def _adopt_settings(self, db: Db, seal: Seal, from_files: dict[str, object]) -> None:
-        """The copy wins. What it does not set stays."""
+        """Merge the present settings into the restored database.
+
+        The backup wins, except for the settings of this machine.
+        """
         copied = sealing.open_settings(settings.everything(db), seal) | from_files
         for key in OF_THE_MACHINE:
             settings.remove(db, key)
@@ -145,9 +164,10 @@ class Adoption:
             settings.put(db, sealing.seal_setting(key, value, seal))
 
     def _notes(self, db: Db, manifest: dict[str, Any], *, has_cluster: bool) -> Iterator[str]:
+        """Yield what the operator has to know or do after the restore, such as which images are missing."""
         config = self.present.config
         kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
-        if missing := [one.name for one in images.everything(db) if files.problem(one)]:
+        if missing := [image.name for image in images.everything(db) if files.problem(image)]:
             yield f"Images are not in a copy. Download or import these again: {', '.join(missing)}"
         if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:
             yield (
@@ -173,6 +193,7 @@ class Adoption:
         yield f"What this provd had before is in {kept / swap.BEFORE}"
 
     def _record(self, db: Db, sealed_former: bytes | None, notes: list[str]) -> None:
+        """Record the restore in the restored database and its activity log, and reset where backups are."""
         self_backup.forget_places(db)
         remember(db, self.passed)
         self_backup.update(

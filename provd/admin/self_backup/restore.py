@@ -1,4 +1,4 @@
-"""Takes over from a copy, while the daemon runs. Nothing is replaced before the copy is verified."""
+"""Restores provd from a backup while the daemon runs. Nothing is replaced before the backup is verified."""
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -48,15 +48,19 @@ class Restored:
 
 @frozen(kw_only=True)
 class _Found:
+    """Where the backups for a restore are, and which cluster provd has reached."""
+
     sources: Sources | None = None
-    """None: the owner has uploaded a file."""
+    """The places with backups, or None if the owner has uploaded a file."""
     cluster: str = ""
-    """The one that provd has reached."""
+    """The name of the cluster that provd has reached."""
     contact: KnownNode | None = None
 
 
 @define(eq=False)
 class Restorer:
+    """Receives or fetches a backup of provd, and replaces the present state with it."""
+
     contents: Contents
     copies: Copies
     connector: ClusterConnector
@@ -64,10 +68,14 @@ class Restorer:
 
     @property
     def _work(self) -> Path:
+        """The directory for temporary files, which the next start deletes."""
         return swap.work_dir(self.contents.config.paths.state_dir)
 
     async def receive(self, offset: int, data: bytes) -> int:
-        """A piece of a file. Offset 0 begins a new one. Returns its size. Raises `Conflict`, `StoreError`."""
+        """Append a piece to the uploaded backup file, and return the file's size.
+
+        Offset 0 begins a new file. Raises `Conflict` and `StoreError`.
+        """
         path = trio.Path(self._work / "upload")
         async with self.copies.lock:
             if offset and (not await path.exists() or (await path.stat()).st_size != offset):
@@ -78,9 +86,10 @@ class Restorer:
         return offset + len(data)
 
     async def restore(self, request: RestoreRequest, by: str, busy: Callable[[], str]) -> Restored:
-        """When it returns, the daemon starts again with the new state. `busy` says what would be interrupted.
+        """Fetch, verify and prepare a backup, and make the daemon start again with its state.
 
-        Raises `Refused`, `OutsideFailed` and `StoreError`. Then only a new connection may remain.
+        `busy` says what would be interrupted. Raises `Refused`, `OutsideFailed` and `StoreError`. After an
+        error, nothing has changed except perhaps a new connection to the cluster.
         """
         key = parse_recovery_key(request.recovery_key)
         async with self.copies.lock:
@@ -103,10 +112,17 @@ class Restorer:
         return Restored(at=adoption.at, taken_at=taken_at, source=adoption.source, notes=notes)
 
     def _require_idle(self, busy: Callable[[], str]) -> None:
+        """Raise `Conflict` if `busy` names running work, or another restore is about to take effect."""
         if what := "the end of another recovery" if self._is_decided else busy():
             raise Conflict(f"a recovery has to wait for {what}")
 
     async def _find(self, request: RestoreRequest, key: CopyKey, by: str) -> _Found:
+        """Return where the backups for this request are: in the uploaded file, or on the nodes and in the
+        directory.
+
+        With a login, it first connects the cluster, or without quorum uses the SSH key in a backup's header.
+        Raises `Conflict` if there is no file or no access.
+        """
         access, upload = self.contents.access, self._work / "upload"
         if request.uploaded and not upload.exists():
             raise Conflict("no file was uploaded")
@@ -127,7 +143,7 @@ class Restorer:
             raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
         if access.exists:
             try:
-                await self.copies.connection.member()  # It learns the other members.
+                await self.copies.connection.member()  # It learns the other nodes.
             except ClusterFailed:
                 if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
                     raise
@@ -135,11 +151,15 @@ class Restorer:
         return _Found(sources=sources, cluster=self.contents.cluster_name)
 
     async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> Adoption:
-        """An outdated state gives way to the copies that it has not written, whatever their names say."""
+        """Unpack the backup to restore: the uploaded file, or else the newest usable one.
+
+        An outdated state gives way to the backups that it has not written, whatever their names say.
+        """
         if (sources := found.sources) is None:
             return await self._unpack(found, None, key, work / "state", by)
 
         async def take(name: str, newer_than: History | None) -> tuple[Fetched, Adoption]:
+            """Fetch the newest usable backup, and unpack it into the work folder `name`."""
             fetched = await sources.fetch_newest(key, work / "copy", newer_than)
             return fetched, await self._unpack(found, fetched, key, work / name, by)
 
@@ -157,6 +177,10 @@ class Restorer:
     async def _unpack(
         self, found: _Found, fetched: Fetched | None, key: CopyKey, directory: Path, by: str
     ) -> Adoption:
+        """Unpack the fetched backup, or else the uploaded file, into `directory`.
+
+        Raises `Invalid` if it is unusable, and `Conflict` if it is for another cluster.
+        """
         await trio.Path(directory).mkdir(mode=0o700)
         file = fetched.file if fetched else self._work / "upload"
         try:
@@ -181,7 +205,11 @@ class Restorer:
         )
 
     def _place_sealing_key(self, copied: Path) -> None:
-        """A systemd credential wins over the file, and provd cannot change it."""
+        """Delete the backup's sealing key file if a systemd credential has the same key. Raises `Conflict` if
+        it has another.
+
+        A systemd credential wins over the file, and provd cannot change it.
+        """
         directory = credentials_dir(self.contents.environ)
         if directory is None or not (directory / CREDENTIAL_NAME).exists():
             return

@@ -1,4 +1,4 @@
-"""Looks for what another provd has left in the cluster."""
+"""Finds and removes the credentials and backups that another provd has left in the cluster."""
 
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, suppress
@@ -33,7 +33,9 @@ class Search:
     copies: Copies
 
     async def offer_without_quorum(self, login: RootLogin) -> None:
-        """Raises `NeedsAnswer` if a connection is impossible now, but a recovery is not."""
+        """Offer a recovery by raising `NeedsAnswer` if the node has no quorum, so provd cannot connect, but
+        has backups of provd.
+        """
         with suppress(ClusterFailed):
             if not login.status.quorate and await nodes.read_heads(login.root):
                 raise NeedsAnswer(
@@ -44,9 +46,15 @@ class Search:
                 )
 
     async def look(self) -> None:
-        """Save what other provds have in the cluster. Raises `ClusterFailed` if no member tells."""
+        """Search the nodes for credentials and backups of other provds, and record them.
+
+        Raises `ClusterFailed` if no node tells.
+        """
 
         async def read(session: Session) -> tuple[bool, Others]:
+            """Return whether the node has backups of another provd, and the credentials of other provds
+            there.
+            """
             return bool(await self._foreign_copies(session)), await find_others(session, own)
 
         own = self.access.credentials
@@ -57,6 +65,7 @@ class Search:
         access = tuple(dict.fromkeys(name for _, others in found.values() for name in others.names))
 
         def save(change: Change) -> None:
+            """Store what was found, and log a warning if it has changed."""
             before = self_backup.state(change.db)
             self_backup.update(change.db, other_copies=holders, other_access=access)
             if (holders or access) and (holders, access) != (before.other_copies, before.other_access):
@@ -67,11 +76,14 @@ class Search:
         await self.copies.fleet.change(save)
 
     async def remove(self, by: str, *, with_copies: bool) -> Mapping[str, str]:
-        """Remove the access of other provds. Returns the nodes that were not cleaned, with the reason."""
-        own, turn = self.access.credentials, trio.Lock()
+        """Remove the access of other provds, and with `with_copies` their backups.
+
+        Return the nodes that were not cleaned, with the reason.
+        """
+        own, lock = self.access.credentials, trio.Lock()
 
         async def remove(session: Session) -> None:
-            async with turn:  # All members share users and keys.
+            async with lock:  # All nodes share users and keys.
                 await remove_others(session, await find_others(session, own), own)
             if with_copies:
                 await nodes.remove_copies(session, await self._foreign_copies(session))
@@ -86,12 +98,20 @@ class Search:
         return problems
 
     async def _foreign_copies(self, session: Session) -> list[str]:
-        """Without a key, provd cannot use those with its own ID either."""
+        """Return the names of the backup files on the node that are from another provd.
+
+        Without a key, that is all of them, because provd cannot use those with its own ID either.
+        """
         own = self.copies.owner if self.copies.key is not None else ""
         return [name for name in await nodes.list_copies(session) if owner_of(name) != own]
 
 
-async def _open_port(login: RootLogin, configured: int) -> int:
+async def _find_ssh_port(login: RootLogin, configured: int) -> int:
+    """Return an SSH port that is open on the node: the configured one, else another that the node reports.
+
+    If none is open, return the configured one.
+    """
+
     async def is_open(port: int) -> bool:
         return bool(await listening([str(login.address)], [port], PORT_SECONDS))
 
@@ -103,9 +123,10 @@ async def _open_port(login: RootLogin, configured: int) -> int:
 
 
 async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
-    """A cluster without quorum cannot add an SSH key, so this uses the one at the start of a copy.
+    """Return the nodes as sources of backups, reached with the former provd's SSH key from the header of a
+    backup.
 
-    Raises `Refused` and `ClusterFailed`.
+    A cluster without quorum cannot add an SSH key. Raises `Refused` and `ClusterFailed`.
     """
     seed, errors = b"", list[BadCopy]()
     for head in await nodes.read_heads(login.root):
@@ -114,17 +135,18 @@ async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sour
         except BadCopy as exc:
             errors.append(exc)
     if not seed:
-        if errors and all(isinstance(one, OtherKey) for one in errors):
+        if errors and all(isinstance(error, OtherKey) for error in errors):
             raise Invalid(OTHER_KEY, FIELD)
         raise Conflict(f"{login.root.node_name} has no usable copy. Try another node, or a file")
     # A holder that this node counts as offline may still answer.
-    addresses = {one.name: str(one.ip) for one in login.status.nodes if one.ip is not None}
+    addresses = {node.name: str(node.ip) for node in login.status.nodes if node.ip is not None}
     addresses[login.root.node_name] = str(login.address)
-    port = await _open_port(login, ssh.port)
+    port = await _find_ssh_port(login, ssh.port)
 
     @asynccontextmanager
     async def open_node(name: str) -> AsyncIterator[Session]:
-        # Any host key will do: nothing secret is sent, and the recovery key authenticates the copy.
+        """Open an SSH session to the node with the former provd's key, accepting any host key."""
+        # Any host key will do: nothing secret is sent, and the recovery key authenticates the backup.
         host_key = await learn_host_key(addresses[name], port)
         pair = KeyPair(seed, "of the former provd")
         async with connect(addresses[name], port, ssh.user, pair, [host_key.line]) as session:

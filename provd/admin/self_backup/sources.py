@@ -1,4 +1,4 @@
-"""Fetches the newest good copy for a recovery."""
+"""Fetches the newest good backup of provd for a recovery."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -22,33 +22,40 @@ START_NODES = f"Otherwise start the nodes that are off. {WITHOUT_PROVD}".rstrip(
 
 @frozen(kw_only=True)
 class Fetched:
+    """A backup that was downloaded and verified, and where it is from."""
+
     file: Path
     name: str
     place: str
     skipped: list[str]
-    """What the owner has to know."""
+    """Notes for the owner on the places and backups that were skipped."""
     passed: list[tuple[str, str]]
-    """The name and place of copies that are damaged, or from an outdated state. They may be replaced."""
+    """The name and place of backups that are damaged, or from an outdated state. They may be replaced."""
 
 
 @frozen
 class Sources:
+    """The nodes and the directory from which a backup can be fetched."""
+
     open_node: nodes.OpenNode
     members: Sequence[str]
     share: str = ""
-    """The directory, if there is one."""
+    """The backup directory, or an empty text if there is none."""
 
     async def fetch_newest(self, key: CopyKey, target: Path, newer_than: History | None = None) -> Fetched:
-        """Write it to `target`. Raises `Refused` and `StoreError`."""
+        """Download the newest backup that verifies with `key` to `target`.
+
+        With `newer_than`, only backups of a later state count. Raises `Refused` and `StoreError`.
+        """
         listed, problems = await self._list()
         skipped = [f"{place} could not be searched: {problem}" for place, problem in problems.items()]
         files = [
             (name, place, length)
-            for place, found in listed.items()
-            for name, length in found.items()
+            for place, sizes in listed.items()
+            for name, length in sizes.items()
             if newer_than is None or newer_than.is_newer(name, place)
         ]
-        copies = sorted((one for one in files if not one[0].endswith(HEAD)), reverse=True)
+        copies = sorted((file for file in files if not file[0].endswith(HEAD)), reverse=True)
         passed, with_other_key = list(newer_than.known if newer_than else ()), []
         for name, place, length in copies:
             require_room(target.parent, 2 * length)
@@ -75,6 +82,9 @@ class Sources:
         )
 
     async def _list(self) -> tuple[dict[str, dict[str, int]], dict[str, str]]:
+        """Return the size of each backup file by place and name, and the error of each place that could not
+        be listed.
+        """
         listed, problems = await nodes.on_each(self.open_node, self.members, nodes.list_copies)
         if self.share:
             try:
@@ -84,7 +94,10 @@ class Sources:
         return listed, problems
 
     async def _fetch(self, name: str, place: str, length: int, target: Path) -> str | None:
-        """Returns the error."""
+        """Download a backup from a node or the directory to `target`.
+
+        Return the error, or None on success.
+        """
         if place != self.share:
             fetch = partial(nodes.fetch_copy, name=name, length=length, target=target)
             return (await nodes.on_each(self.open_node, [place], fetch, nodes.TRANSFER_SECONDS))[1].get(place)

@@ -1,4 +1,4 @@
-"""Whether provd would survive its machine."""
+"""Checks whether provd has a recent backup on another machine, so that it would survive its own."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
@@ -22,7 +22,10 @@ NEEDED_OFFLINE = (
     "A free address in the network of the nodes for that machine, because DHCP may be gone",
     "A USB stick with the installer of the Proxmox VE release that the nodes run",
 )
-"""If the router dies with a node, nothing can be downloaded."""
+"""What the owner needs for a recovery without the internet.
+
+If the router dies with a node, nothing can be downloaded.
+"""
 OUTDATED_ADVICE = (
     "Recover the newer state with `provd recovery restore --replace`, or give it up with "
     "`provd recovery keep`. If a second provd runs from the same backup, shut one down first."
@@ -30,6 +33,9 @@ OUTDATED_ADVICE = (
 
 
 def outdated_message(state: State) -> str:
+    """Return the message that provd runs with an older state, with where the newer backups are and their
+    time.
+    """
     where = listed(places) if (places := newer_places(state)) else "nodes that do not answer"
     return (
         f"provd runs with an older state: there are copies on {where} that it has not written. "
@@ -38,13 +44,15 @@ def outdated_message(state: State) -> str:
 
 
 def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check | None:
-    """While copies are on. None: all is well."""
-    evidence = "; ".join(f"{one.name}: {one.problem}" for one in places if one.problem)
-    failing = [one.name for one in places if one.has_failed]
+    """Return a warning if provd's backups are overdue, on no other online machine, or failing somewhere, else
+    None. It assumes that backups are on.
+    """
+    evidence = "; ".join(f"{place.name}: {place.problem}" for place in places if place.problem)
+    failing = [place.name for place in places if place.has_failed]
     if message := overdue(state, places, at):
         message += f". The last one was not saved on {', '.join(failing)}" if failing else ""
         return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a copy.")
-    if not any(_is_fresh(one, at) and not one.is_offline for one in places):
+    if not any(_is_safe(place, at) and not place.is_offline for place in places):
         return warning(
             NAME,
             f"{WOULD_NOT}: no other machine that is online has a copy.",
@@ -61,19 +69,23 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
 
 
 def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
-    """Empty unless all copies on other machines are too old. The text stays the same until there is one."""
-    if any(_is_fresh(one, at) for one in places):
+    """Return a message if all backups on other machines are too old, or none was made in time, else an empty
+    text. The text stays the same until there is a new one.
+    """
+    if any(_is_safe(place, at) for place in places):
         return ""
-    if times := [one.taken_at for one in places if one.is_elsewhere and one.taken_at is not None]:
+    if times := [place.taken_at for place in places if place.is_elsewhere and place.taken_at is not None]:
         return f"The newest copy of provd on another machine is from {max(times):%Y-%m-%d}, which is too old"
     if state.keyed_at is not None and at - state.keyed_at > TOO_OLD[Kind.NODE]:
         return f"{WOULD_NOT}: no other machine has got a copy since {state.keyed_at:%Y-%m-%d}"
     return ""
 
 
-def _is_fresh(place: Place, at: datetime) -> bool:
+def _is_safe(place: Place, at: datetime) -> bool:
+    """Whether the place is on another machine and has a recent backup."""
     return place.is_elsewhere and is_recent(place, at)
 
 
 def is_recent(place: Place, at: datetime) -> bool:
+    """Whether the place has a backup that is not older than `TOO_OLD` allows for its kind."""
     return place.taken_at is not None and abs(at - place.taken_at) <= TOO_OLD[place.kind]

@@ -19,18 +19,23 @@ _LOGS = ("-wal", "-shm")
 
 
 def work_dir(state_dir: Path) -> Path:
-    """For files that the next start deletes."""
+    """Create and return the directory for temporary files, which the next start deletes."""
     path = state_dir / "recovery-work"
     path.mkdir(mode=0o700, exist_ok=True)
     return path
 
 
 def kept_dir(state_dir: Path, at: datetime) -> Path:
+    """Return the directory where the restore at this time keeps the former state and the backup's files."""
     return state_dir / f"recovery-{stamp(at)}"
 
 
 def decide(prepared: Path, kept: Path) -> None:
-    """`prepared` has the new database, and the sealing key unless that is a systemd credential."""
+    """Commit to a restore: sync `prepared` to disk and rename it to `kept` with the suffix .new, for `finish`
+    to swap in.
+
+    `prepared` has the new database, and the sealing key unless that is a systemd credential.
+    """
     (prepared / BEFORE).mkdir(mode=0o700)
     (prepared / _NOT_MOVED).touch()
     for path in (*prepared.rglob("*"), prepared):
@@ -40,16 +45,19 @@ def decide(prepared: Path, kept: Path) -> None:
 
 
 def finish(paths: PathsSection) -> bool:
-    """Returns whether the state was replaced."""
+    """Complete a pending restore: move the present database and key aside, and the restored ones into place.
+
+    Return whether the state was replaced. It always deletes the work directory.
+    """
     state_dir, database = paths.state_dir, paths.database
     shutil.rmtree(work_dir(state_dir), ignore_errors=True)
     new = next(state_dir.glob("recovery-*.new"), None)
     if new is None:
         return False
     if (new / _NOT_MOVED).exists():
-        # No copy has the archives, so they stay if they can still be read.
+        # No backup has the archives, so they stay if they can still be read.
         replaced = (database,) if _has_same_key(state_dir, new) else (database, paths.archives)
-        databases = (f"{one.name}{end}" for one in replaced for end in ("", *_LOGS))
+        databases = (f"{path.name}{end}" for path in replaced for end in ("", *_LOGS))
         _move([STATE_FILE_NAME, *databases], state_dir, new / BEFORE)
         (new / _NOT_MOVED).unlink()
         sync_path(new)
@@ -63,14 +71,18 @@ def finish(paths: PathsSection) -> bool:
 
 
 def _has_same_key(state_dir: Path, new: Path) -> bool:
-    """A state without a key file has the systemd credential. The present key may have been moved already."""
+    """Whether the restored state in `new` has the same sealing key as the present one.
+
+    A state without a key file has the systemd credential. The present key may have been moved already.
+    """
     if not (key := new / STATE_FILE_NAME).exists():
         return True
     present = (directory / STATE_FILE_NAME for directory in (state_dir, new / BEFORE))
-    return any(one.exists() and one.read_bytes() == key.read_bytes() for one in present)
+    return any(file.exists() and file.read_bytes() == key.read_bytes() for file in present)
 
 
 def _move(names: list[str], source: Path, target: Path) -> None:
+    """Move those of the named files that exist from `source` to `target`, and sync both directories."""
     for name in names:
         if (source / name).exists():
             (source / name).replace(target / name)

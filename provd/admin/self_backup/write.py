@@ -1,4 +1,4 @@
-"""Writes copies to the nodes and the directory: daily, and after important changes."""
+"""Writes backups of provd to the nodes and the directory: daily, and after important changes."""
 
 import os
 from collections.abc import Collection, Mapping
@@ -39,9 +39,11 @@ from provd.system.own_machine import is_own
 from provd.system.ssh import Session
 
 NEARLY_DAILY = COPIES.every - timedelta(hours=1)
-"""An attempt makes a new copy if the last one is this old. Before, it only serves places that missed it."""
+"""The age at which an attempt makes a new backup. Before, it only serves places that missed the last one."""
 QUIET_SECONDS, LONGEST_WAIT_SECONDS = 10.0, 300.0
-"""A copy follows a change when no other one comes for so long, and at the latest after that."""
+"""A backup follows a change when no other one comes for the first time span, and at the latest after the
+second.
+"""
 PAUSE_SECONDS = 2.0
 FIRST_LOOK_SECONDS = 300.0
 SURVEY_SECONDS = 120.0
@@ -57,26 +59,36 @@ IMPORTANT = (
     *(Event.ACCESS_TOKEN_CREATED, Event.ACCESS_TOKEN_REVOKED, Event.ACCESS_ROLE_CHANGED),
     *(Event.RECOVERY_CHANGED, Event.RECOVERY_RESTORED, Event.RECOVERY_TAKEN_OVER),
 )
+"""The events that cause a new backup."""
 _CONTEXT = "recovery/key"
 
 
 @define(kw_only=True, eq=False)
 class Copies:
+    """Makes the backups of provd, distributes them, and notices backups of a later state."""
+
     contents: Contents
     connection: ClusterConnection
     admin: ClusterAdmin
     lockout: Lockout
     fleet: Fleet
     lock: trio.Lock = field(init=False, factory=trio.Lock)
-    """Nothing that holds it waits long for the directory, except for a recovery."""
+    """Serializes backups and restores.
+
+    Nothing that holds it waits long for the directory, except for a recovery.
+    """
     _latest: Copy | None = field(init=False, default=None)
-    """All places get the same file, so a recovery from one of them finds nothing newer in another."""
+    """The latest backup.
+
+    All places get the same file, so a recovery from one of them finds nothing newer in another.
+    """
     _offered: Copy | None = field(init=False, default=None)
-    """To the directory."""
+    """The backup that was last offered to the directory."""
     _tried: tuple[str, frozenset[str]] | None = field(init=False, default=None)
-    """The mark, and the nodes that were online, at the last attempt."""
+    """The change marker, and the nodes that were online, at the last attempt."""
 
     def __attrs_post_init__(self) -> None:
+        """Register the background jobs that save backups on the nodes and in the directory."""
         assign = partial(ScheduledJob, pause=PAUSE_SECONDS, at_start=True)
         self.fleet.background_jobs.add(
             assign(
@@ -99,11 +111,12 @@ class Copies:
 
     @property
     def state(self) -> State:
+        """The stored settings and status of provd's backups."""
         return self.fleet.store.read_cached(self_backup.state)
 
     @property
     def key(self) -> CopyKey | None:
-        """None: copies are off, or the sealing key is lost."""
+        """The key that encrypts the backups, or None if backups are off or the sealing key is lost."""
         with suppress(StoreError):
             if (sealed := self.state.sealed_key) is not None:
                 return CopyKey(self.contents.seal.open(sealed, _CONTEXT))
@@ -111,51 +124,61 @@ class Copies:
 
     @property
     def owner(self) -> str:
-        """The ID in the names of provd's copies. It stays after a recovery from the nodes."""
+        """The ID of this provd in the names of its backups. It stays after a recovery from the nodes."""
         return self.contents.seal.token(f"recovery/copies/{self.state.lineage}").reveal()[:8]
 
     @property
     def history(self) -> History:
+        """The record of the backups that this state of provd knows."""
         return self.fleet.store.read_cached(History.read, self.owner)
 
     @property
     def _online(self) -> frozenset[str]:
-        """The members of which provd has heard nothing else."""
+        """The nodes that count as online: all except those whose last reading says otherwise."""
         readings = self.fleet.store.read_cached(node_readings.everyone)
-        away = {name for name, one in readings.items() if one.contact is not Contact.ONLINE}
+        away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
         return frozenset(name for name in self.members if name.lower() not in away)
 
     @property
     def members(self) -> list[str]:
-        return sorted(one.name for one in self.connection.known.listed_last())
+        """The sorted names of the nodes that the cluster listed last."""
+        return sorted(node.name for node in self.connection.known.listed_last())
 
     @property
     def places(self) -> list[Place]:
-        """Without nodes that have left. provd's own guest may have moved since the last copy."""
-        found = self.fleet.store.read_cached(self_backup.places)
+        """The recorded places of backups, updated with which nodes are offline, and without nodes that have
+        left.
+
+        The node on which provd's own guest runs does not count as another machine; it may have moved since
+        the last backup.
+        """
+        places = self.fleet.store.read_cached(self_backup.places)
         members, guest = self.members, self.connection.own_guest.last
         readings = self.fleet.store.read_cached(node_readings.everyone)
-        away = {name for name, one in readings.items() if one.contact in (Contact.OFFLINE, Contact.SILENT)}
-        found = [one.offline() if one.name.lower() in away else one for one in found]
+        away = {
+            name for name, reading in readings.items() if reading.contact in (Contact.OFFLINE, Contact.SILENT)
+        }
+        places = [place.offline() if place.name.lower() in away else place for place in places]
         return [
-            evolve(one, is_elsewhere=False) if guest is not None and guest.node == one.name else one
-            for one in found
-            if one.kind is not Kind.NODE or one.name in members
+            evolve(place, is_elsewhere=False) if guest is not None and guest.node == place.name else place
+            for place in places
+            if place.kind is not Kind.NODE or place.name in members
         ]
 
     @property
     def _holders(self) -> list[str]:
-        return [one.name for one in self.places if one.kind is Kind.NODE and one.taken_at]
+        """The names of the nodes that have a whole backup."""
+        return [place.name for place in self.places if place.kind is Kind.NODE and place.taken_at]
 
     def remains(self) -> list[str]:
-        """What stays on the nodes when provd disconnects."""
+        """Return a note on which nodes keep backups of provd after it disconnects, or an empty list."""
         where = f"in {nodes.DIRECTORY} on {', '.join(self._holders)}"
         return [f"Encrypted copies of provd stay {where}. You can delete them"] if self._holders else []
 
     # --- the owner's decisions ---
 
     async def turn_on(self, key: CopyKey, by: str) -> None:
-        """Use this key from now on, and make a copy."""
+        """Turn backups on with this key, and make one. Raises `Conflict` if provd is locked out."""
 
         def write(change: Change) -> None:
             sealed = self.contents.seal.seal(key.secret, _CONTEXT)
@@ -173,7 +196,10 @@ class Copies:
             raise Conflict(MESSAGE)
 
     async def keep_state(self, by: str) -> None:
-        """Go on with an outdated state, whose copies then replace the newer ones. Raises `Conflict`."""
+        """Go on with an outdated state, whose backups then replace the newer ones.
+
+        Raises `Conflict` if it is not outdated.
+        """
 
         def write(change: Change) -> None:
             if not self_backup.state(change.db).is_outdated:
@@ -186,7 +212,10 @@ class Copies:
         await self._make_everywhere()
 
     async def decline(self, by: str) -> Mapping[str, str]:
-        """Turn copies off, and remove them from the nodes. Returns the nodes on which some may remain."""
+        """Turn backups off, and remove them from the nodes.
+
+        Return the nodes on which some may remain, with the error.
+        """
 
         def write(change: Change) -> None:
             self_backup.update(change.db, sealed_key=None, keyed_at=None, declined=True)
@@ -194,6 +223,7 @@ class Copies:
             _note(change, f"{by} declined copies: provd will not survive its machine", Level.WARNING)
 
         async def remove(node: str, session: Session) -> None:
+            """Delete the backups of this state from the node."""
             await nodes.remove_copies(session, self.history.own(await nodes.list_copies(session), node))
 
         async with self.lock:
@@ -204,7 +234,10 @@ class Copies:
             return (await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS))[1]
 
     async def set_directory(self, path: str, by: str) -> None:
-        """Empty: none. Its copies stay. Raises `Invalid`."""
+        """Set the directory for backups and save one there.
+
+        An empty path means none. Backups in the former directory stay. Raises `Invalid`.
+        """
         if path:
             if not path.startswith("/") or not path.isprintable():
                 raise Invalid("must be a full path on provd's machine, like /mnt/nas/provd", "directory")
@@ -225,36 +258,51 @@ class Copies:
     # --- noticing an outdated state ---
 
     async def look(self, survey_seconds: float = SURVEY_SECONDS) -> Survey:
-        """List the places that answer. Afterwards `state.is_outdated` says whether one has newer copies."""
+        """List the backup files on the online nodes and in the directory, and return what the nodes have.
+
+        Afterwards `state.is_outdated` says whether a place has backups of a later state.
+        """
 
         async def in_directory(path: str) -> None:
-            with suppress(StoreError):  # Its duty reports that, and looks again.
-                await self._notice(path, await directory.list_copies(Path(path), directory.FIRST_SECONDS))
+            """Record any backups of a later state in the directory. Errors are ignored."""
+            with suppress(StoreError):  # Its background job reports that, and tries again.
+                await self._record_newer(
+                    path, await directory.list_copies(Path(path), directory.FIRST_SECONDS)
+                )
 
         async def on_node(node: str, session: Session) -> dict[str, int]:
-            found = await nodes.list_copies(session)
+            """List the node's backup files, record any of a later state, and return their sizes by name."""
+            sizes = await nodes.list_copies(session)
             with suppress(StoreError):  # At once, because the caller may not wait for the slowest place.
-                await self._notice(node, found)
-            return found
+                await self._record_newer(node, sizes)
+            return sizes
 
         online, elsewhere = await self._survey(survey_seconds)
-        names = [] if self.lockout.is_locked_out else [one for one in self.members if one in online]
+        names = [] if self.lockout.is_locked_out else [node for node in self.members if node in online]
         async with trio.open_nursery() as nursery:
             if self.state.directory:
                 nursery.start_soon(in_directory, self.state.directory)
             work = {node: partial(on_node, node) for node in names}
             files, problems = await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS)
-        for node, found in files.items():  # Here an error of the database reaches the caller.
-            await self._notice(node, found)
+        for node, sizes in files.items():  # Here an error of the database reaches the caller.
+            await self._record_newer(node, sizes)
         return Survey(files=files, problems=problems, elsewhere=elsewhere)
 
     async def search_while_off(self) -> None:
-        """Once after the start, because the state may be from before copies were turned on."""
+        """Search once for backups of a later state, a few minutes after the start, if backups are off.
+
+        The state may be from before they were turned on.
+        """
         await trio.sleep(FIRST_LOOK_SECONDS)
         if self.key is None and self.admin.key is not None:
             await self.look()
 
-    async def _notice(self, place: str, names: Collection[str]) -> None:
+    async def _record_newer(self, place: str, names: Collection[str]) -> None:
+        """Record those of a place's files that a later state of provd wrote.
+
+        Log a warning when that first shows that this state is outdated.
+        """
+
         def write(change: Change) -> None:
             history = History.read(change.db, owner)
             self_backup.update(change.db, newer={**history.state.newer, **history.newer(files)})
@@ -266,27 +314,36 @@ class Copies:
         if self.history.newer(files).get(place) not in (None, self.state.newer.get(place)):
             await self.fleet.change(write)
 
-    # --- making copies ---
+    # --- making backups ---
 
     async def make(self) -> None:
-        """`places` has the results. Raises `Conflict`."""
+        """Make a backup now and send it to the nodes and the directory.
+
+        `places` has the results. Raises `Conflict` if backups are off or not allowed.
+        """
         self._require_key()
         await self._make_everywhere()
         if refusal := self._refusal():
             raise Conflict(refusal)
 
     async def secure(self) -> str:
-        """Make a copy before a step that cannot be undone. Returns why no place has it, if copies are on."""
+        """Make a backup before a step that cannot be undone.
+
+        Return why no place has it, or an empty text if one has or backups are off.
+        """
         if self.key is None:
             return ""
         before = self._latest
         await self._make_everywhere(directory.FIRST_SECONDS)
-        if self._latest is not before and any(one.taken_at == self.state.tried_at for one in self.places):
+        if self._latest is not before and any(place.taken_at == self.state.tried_at for place in self.places):
             return ""
-        problems = {one.name: one.problem for one in self.places if one.problem}
+        problems = {place.name: place.problem for place in self.places if place.problem}
         return self._refusal() or _in_words(problems) or "no place has taken it in time"
 
     async def _make_everywhere(self, directory_seconds: float = directory.SECONDS) -> None:
+        """Make a new backup, send it to the nodes and then the directory, and report to their background
+        jobs. It waits `directory_seconds` at most for the directory.
+        """
         with trio.CancelScope() as waiting:
             try:
                 error = await self._make(is_forced=True)
@@ -299,11 +356,14 @@ class Copies:
                     error = await self._serve_directory(path, seconds=directory.FIRST_SECONDS)
                     await self.fleet.background_jobs.report(COPY_DIRECTORY, path, error=error)
             except trio.Cancelled:
-                self._tried = self._offered = None  # The duties finish it.
+                self._tried = self._offered = None  # The background jobs finish it.
                 self.fleet.change_signal.notify()
                 raise
 
     def _refusal(self) -> str:
+        """Return why no backup may be made (provd is locked out or outdated, or backups are off), or an empty
+        text.
+        """
         if self.lockout.is_locked_out:
             return MESSAGE
         if holds_back(self.state):
@@ -311,24 +371,39 @@ class Copies:
         return "copies are off" if self.key is None else ""
 
     def _deferral(self, _subject: str) -> str:
+        """Return why the backup jobs have to wait (backups are not allowed, or there is no online node and no
+        directory), or an empty text.
+        """
         return self._refusal() or ("" if self._online or self.state.directory else "no node is online")
 
     def _is_wanted(self, _subject: str, record: Record) -> bool:
+        """Whether the backup job should run before its time: after a start, an important change or a change
+        of the online nodes, or if the last backup is a day old.
+        """
         if self._tried is None:  # provd has just started, or an attempt was cancelled.
             return not record.failures
         has_changed = self._tried != (self._mark(), self._online)
         return has_changed or (not record.failures and self._is_older_than(COPIES.every))
 
     def _is_older_than(self, age: timedelta) -> bool:
+        """Whether the last backup is at least this old.
+
+        It also is if there is none, or its time is in the future.
+        """
         at = self.state.tried_at
         return at is None or not timedelta() <= now() - at < age
 
     async def _serve_nodes(self, _subject: str) -> str:
+        """Run the background job for the nodes: let recent changes settle, then update their backups.
+
+        Return the error, or an empty text.
+        """
         if self._tried is not None and self._mark() != self.state.mark:
             await self._settle()
         return await self._make(is_forced=False)
 
     async def _settle(self) -> None:
+        """Wait until no important change has come for `QUIET_SECONDS`, but `LONGEST_WAIT_SECONDS` at most."""
         with trio.move_on_after(LONGEST_WAIT_SECONDS):
             while True:
                 mark = self._mark()
@@ -337,21 +412,31 @@ class Copies:
                     return
 
     def _mark(self) -> str:
-        """It changes with everything that deserves a copy."""
+        """Return a marker that changes whenever a new backup is needed: with an important event, a YAML file,
+        or an outdated state.
+        """
         mark = f"{self.fleet.store.read_cached(self_backup.newest, IMPORTANT)} {self.contents.version}"
         return f"{mark} outdated" if self.state.is_outdated else mark
 
     def _next_time(self) -> datetime:
-        """For a name. It always grows, because the name says which copy is the newest."""
+        """Return the time for the name of the next backup.
+
+        It always grows, because the name says which backup is the newest.
+        """
         at, last = now().replace(microsecond=0), self.state.named_at
         return max(at, self.state.keyed_at or at, last + timedelta(seconds=1) if last else at)
 
     @property
     def _work(self) -> Path:
+        """The directory for temporary files, which the next start deletes."""
         return swap.work_dir(self.contents.config.paths.state_dir)
 
     async def _write(self, folder: Path) -> Path:
-        """The copy knows its own name. Raises `Conflict`, `StoreError` and `OSError`."""
+        """Write a new backup into `folder` and return its path. Raises `Conflict`, `StoreError` and
+        `OSError`.
+
+        Its name is recorded first, so that the state in the backup knows it.
+        """
         key, name = self._require_key(), file_name(self._next_time(), self.owner)
         await self.fleet.store.write(lambda db: remember(db, [(name, ANYWHERE)]))
         with TemporaryDirectory(dir=self._work) as work:
@@ -360,16 +445,21 @@ class Copies:
             return Path(await trio.Path(work, name).replace(folder / name))
 
     def _drop_latest(self) -> None:
+        """Forget the latest backup and delete its file on provd's own disk."""
         self._latest = None
         rmtree(self._work / "latest", ignore_errors=True)
 
     def _require_key(self) -> CopyKey:
+        """Return the key of the backups. Raises `Conflict` if they are off."""
         if (key := self.key) is None:
             raise Conflict("copies are off. Turn them on first, to get a recovery key")
         return key
 
     async def _make(self, *, is_forced: bool) -> str:
-        """Bring the nodes up to date. Returns why that was no complete success."""
+        """Bring the backups on the nodes up to date, with a new one if it is forced or due.
+
+        Return why that was no complete success, or an empty text.
+        """
         async with self.lock:
             if self.key is None:
                 return self._refusal()
@@ -382,7 +472,7 @@ class Copies:
             if is_due := is_forced or mark != self.state.mark or self._is_older_than(NEARLY_DAILY):
                 self._drop_latest()
             problems = survey.problems
-            has_missed = any(one.problem and one.name in survey.files for one in self._stored_places)
+            has_missed = any(place.problem and place.name in survey.files for place in self._stored_places)
             if is_due or has_missed or not survey.is_served(self.history):
                 problems = await self._distribute(survey, mark)
             unseen = dict.fromkeys(sorted(self._online - survey.files.keys()), "it is offline")
@@ -390,10 +480,14 @@ class Copies:
 
     @property
     def _stored_places(self) -> list[Place]:
+        """The places of backups as the database has them, without the corrections of `places`."""
         return self.fleet.store.read_cached(self_backup.places)
 
     async def _distribute(self, survey: Survey, mark: str) -> Mapping[str, str]:
-        """Returns the errors by place."""
+        """Send the latest backup to the nodes, writing one first if there is none, and record the result.
+
+        Return the errors by place.
+        """
         copy, members = self._latest, self.members
         try:
             if copy is None:
@@ -404,7 +498,7 @@ class Copies:
             if not problems:
                 problems = {"this machine": str(exc)}
         else:
-            present = [one.name for one in self._stored_places if not one.problem]
+            present = [place.name for place in self._stored_places if not place.problem]
             holders, problems = await spread(self.admin.open_node, copy.file, survey, self.history, present)
 
         await self.fleet.change(partial(record_nodes, copy, members, survey, holders, problems))
@@ -412,11 +506,15 @@ class Copies:
         return problems
 
     async def _serve_directory(self, path: str, *, seconds: float) -> str:
-        """Returns why it lacks the last copy. `seconds` is the time for its first answer."""
+        """Save the latest backup in the directory if it lacks it, and record the result. Return the error, or
+        an empty text.
+
+        `seconds` is the time limit for its first response.
+        """
         self._offered, new = self._latest, None
         try:
             names = await directory.list_copies(Path(path), seconds)
-            await self._notice(path, names)
+            await self._record_newer(path, names)
             new, problem = await self._put_in_directory(path, names), ""
         except Conflict as exc:
             return str(exc)
@@ -428,8 +526,12 @@ class Copies:
         return problem
 
     async def _put_in_directory(self, path: str, names: Collection[str]) -> Place | None:
-        """None: it has the last copy already. Raises `Conflict`, `StoreError` and `OSError`."""
-        async with self.lock:  # A copy that is under way comes first.
+        """Copy the latest backup into the directory, and return its updated record, or None if it has it
+        already.
+
+        `names` are the files there. Raises `Conflict`, `StoreError` and `OSError`.
+        """
+        async with self.lock:  # A backup that is under way comes first.
             place = place_of_directory(self._stored_places, path)
             is_current = place.taken_at == self.state.tried_at and not self._is_older_than(COPIES.every)
         if is_current and not place.problem and self.history.own(names, path):
@@ -444,37 +546,47 @@ class Copies:
         self._offered = copy
         with TemporaryDirectory(dir=self._work) as work:
             file = Path(work, copy.file.name)
-            os.link(copy.file, file)  # The next copy deletes the other name.
+            os.link(copy.file, file)  # The next backup deletes the other name.
             is_remote = await directory.put_copy(
                 Path(path), file, self.history.replaced(file.name, path, names)
             )
         return evolve(place, taken_at=copy.taken_at, is_elsewhere=is_remote, problem="")
 
     async def _survey(self, seconds: float) -> tuple[set[str], set[str]]:
-        """The nodes that may be online, and those on which provd is known not to run."""
+        """Return the nodes that may be online, and those on which provd is known not to run.
+
+        If the cluster does not respond within `seconds`, it checks for a lockout, and all nodes may be
+        online.
+        """
         if not self.contents.access.exists:
             return set(), set()
         with suppress(ClusterFailed), trio.move_on_after(seconds):
             reached = await self.connection.reach()
-            member, found = reached.member, reached.status.nodes
-            await self.connection.own_guest.update(member, await read_guests(member))
+            api, listed = reached.member, reached.status.nodes
+            await self.connection.own_guest.update(api, await read_guests(api))
             guest = self.connection.own_guest.last
-            others = {one.name for one in found if one.ip is not None and not is_own(one.ip)}
-            if self.connection.own_guest.doubt and len(found) == 1:  # Of two nodes, one is elsewhere.
+            others = {node.name for node in listed if node.ip is not None and not is_own(node.ip)}
+            if self.connection.own_guest.doubt and len(listed) == 1:  # Of two nodes, one is elsewhere.
                 others.clear()
-            return {one.name for one in found if one.online}, others - {guest.node if guest else ""}
+            return {node.name for node in listed if node.online}, others - {guest.node if guest else ""}
         await self.lockout.look()
         return set(self.members), set()
 
     # --- a file for the owner ---
 
     async def export(self) -> Path:
-        """A new copy, which the caller deletes. Raises `Conflict` and `StoreError`."""
+        """Write a new backup for a download and return its path.
+
+        The caller deletes it. Raises `Conflict` and `StoreError`.
+        """
         async with self.lock:
             return await self._write(self._work)
 
     async def exported(self, by: str, *, is_elsewhere: bool) -> None:
-        """The last byte was sent."""
+        """Log that a backup was downloaded completely.
+
+        If it went to another machine, record it as a place.
+        """
 
         def write(change: Change) -> None:
             if is_elsewhere:
@@ -486,8 +598,10 @@ class Copies:
 
 
 def _note(change: Change, message: str, level: Level = Level.INFO) -> None:
+    """Log a change of the backup settings in the activity log."""
     change.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message, level=level))
 
 
 def _in_words(problems: Mapping[str, str]) -> str:
+    """Join the problems into one text, each as "name: problem"."""
     return "; ".join(f"{name}: {problem}" for name, problem in problems.items())

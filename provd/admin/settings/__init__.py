@@ -1,1 +1,4 @@
-"""The settings that administrators change in provd. They lie beneath the YAML files."""
+"""The settings that administrators change in provd and that it stores. A value in a YAML file overrides them.
+
+The schema and the parsing of the YAML files are in `provd.config`, and the SQL is in `provd.store.admin`.
+"""

@@ -15,6 +15,10 @@ class ConfigFile(StrEnum):
 
 
 def export(stored: Values, file: ConfigFile) -> str:
+    """Return the stored settings that belong in `file` as YAML text.
+
+    Secrets are left out, and comments say which.
+    """
     has_types = file is ConfigFile.SERVER_TYPES
     document: dict[str, Any] = {SERVER_TYPES: {}} if has_types else {}
     notes = ["The settings that were stored in provd. A value in this file wins over the stored one."]

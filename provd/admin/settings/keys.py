@@ -8,7 +8,7 @@ import difflib
 from collections.abc import Mapping
 
 Values = Mapping[str, object]
-"""Values as JSON has them, by key."""
+"""The values of settings by key, as JSON data."""
 
 PUBLIC_URL = "server.public_url"
 ROOT_HASH = "credentials.root_password_hash"
@@ -28,7 +28,7 @@ AT_ONCE = (
     "proxmox.sign_in",
     HEARTBEAT_URL,
 )
-"""Like server types and notification targets, they apply when they are saved."""
+"""The keys that apply as soon as they are saved, as server types and notification targets do."""
 WHEN_IDLE = (
     *NETWORK_BOOT,
     "pxe.unknown",
@@ -41,37 +41,43 @@ WHEN_IDLE = (
     "ssh.user",
     SSH_PORT,
 )
-"""The daemon builds its parts again for them, as soon as nothing is running."""
+"""The keys for which the daemon builds its parts again, as soon as nothing is running."""
 KEYS = (*WHEN_IDLE, *AT_ONCE)
-"""All other keys name files, open ports, weaken the sign-in or send credentials elsewhere."""
+"""The keys that provd stores.
+
+All others name files, open ports, weaken the sign-in or send credentials elsewhere.
+"""
 
 LISTS = ("server.allowed_hosts", "credentials.root_ssh_keys")
 
 TOGETHER = (NETWORK_BOOT, ("install.filesystem", "install.raid"))
-"""A file that sets one key of a group decides all of them, so that it means what it means alone."""
+"""Groups of keys. A file that sets one key of a group decides all of them, so that stored values cannot
+change its meaning.
+"""
 
 
 def path_of(key: str) -> tuple[str, ...]:
-    """The name of a server type can have dots."""
+    """Split a key at its first dot into section and name. The name of a server type can have more dots."""
     return tuple(key.split(".", 1))
 
 
 def group_of(key: str) -> tuple[str, ...]:
+    """Return the group in `TOGETHER` that contains the key, or a group of only that key."""
     return next((group for group in TOGETHER if key in group), (key,))
 
 
 def is_named(key: str) -> bool:
-    """Whether it is a server type or a notification target."""
+    """Whether the key is that of a server type or a notification target."""
     return key.startswith((f"{SERVER_TYPES}.", f"{NOTIFY}."))
 
 
 def named(values: Values, section: str) -> dict[str, object]:
-    """The server types or the notification targets, by name."""
+    """Return the values in one section, such as the server types or the notification targets, by name."""
     return {path_of(key)[1]: value for key, value in values.items() if key.startswith(f"{section}.")}
 
 
 def why_not_stored(key: str) -> str:
-    """Empty for a key that provd stores."""
+    """Return why provd does not store this key, with a hint, or an empty text if it does."""
     if key in KEYS or is_named(key):
         return ""
     close = difflib.get_close_matches(key[:64], KEYS, n=1, cutoff=0.85)

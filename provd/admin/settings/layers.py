@@ -28,12 +28,15 @@ from provd.system.small_files import is_missing
 
 @frozen
 class Layers:
+    """Combines provisioning.yaml with stored settings and proposed values into a `Config`."""
+
     document: Document
     """provisioning.yaml as it was at the start. It is empty if there is no such file."""
     environ: Mapping[str, str]
 
     @cached_property
     def _without_examples(self) -> tuple[dict[str, object], list[str]]:
+        """The values of the file without those copied from the example, and the keys that were removed."""
         return without_examples(self.document.values)
 
     @property
@@ -42,11 +45,16 @@ class Layers:
         return self._without_examples[1]
 
     def line_of(self, key: str) -> int | None:
-        """Where the file decides this key. None: it leaves the key to the stored settings."""
-        lines = (self._line(path_of(one)) for one in keys.group_of(key))
+        """Return the line of the file that sets this key or another of its group, or None if the stored
+        settings decide it.
+        """
+        lines = (self._line(path_of(grouped)) for grouped in keys.group_of(key))
         return next((line for line in lines if line is not None), None)
 
     def _line(self, path: tuple[str, ...]) -> int | None:
+        """Return the line at which the file sets this path, or None if its value is missing, empty or that of
+        the example.
+        """
         value: object = self._without_examples[0]
         for name in path:
             if isinstance(value, dict):  # `pxe: off` decides the whole section.
@@ -54,16 +62,22 @@ class Layers:
         return None if value in EMPTY else self.document.line(path)
 
     def file_values(self) -> dict[str, object]:
-        """What the file has for the keys in `KEYS`, as they would be stored."""
+        """Return the values that the file sets for the keys in `KEYS`, in the form in which they would be
+        stored.
+        """
         values = typed(self._without_examples[0], Config)
-        found = {key: reduce(_inner, path_of(key), values) for key in keys.KEYS}
-        return {key: value for key, value in found.items() if value not in EMPTY}
+        by_key = {key: reduce(_inner, path_of(key), values) for key in keys.KEYS}
+        return {key: value for key, value in by_key.items() if value not in EMPTY}
 
     def is_set(self, key: str, stored: Values) -> bool:
-        return self.line_of(key) is not None or any(one in stored for one in keys.group_of(key))
+        """Whether the file or the stored settings set this key or another of its group."""
+        return self.line_of(key) is not None or any(grouped in stored for grouped in keys.group_of(key))
 
     def config(self, stored: Values) -> Config:
-        """Raises `InputErrors`."""
+        """Build the configuration from the file and the stored settings. Raises `InputErrors`.
+
+        PXE boot stays off until it is set, and a missing public URL is derived from this machine's address.
+        """
         confirmed = self.is_set("pxe.enabled", stored)
         values = {**stored} if confirmed else {**stored, "pxe.enabled": False}
         if not self.is_set(keys.PUBLIC_URL, stored):
@@ -73,6 +87,10 @@ class Layers:
         return evolve(config, stored=stored, network_confirmed=confirmed)
 
     def _parse(self, values: Values) -> Config:
+        """Merge `values` into those of the file, which win, and parse the result.
+
+        Server types are left out.
+        """
         merged = dict(self._without_examples[0])
         for key, value in values.items():
             section, *inner = path_of(key)
@@ -83,18 +101,21 @@ class Layers:
         return input_parser.parse(Config, typed(merged, Config), PARSER)
 
     def usable(self, stored: Values) -> tuple[Values, dict[str, str]]:
-        """The stored values that are valid, and why each other one is not.
+        """Return the stored values that are valid, and for each other key why it is not.
 
         An older provd may have accepted them, and they must not keep this one from starting.
         """
         values, invalid = dict(stored), dict[str, str]()
-        while found := self._invalid(values):
-            invalid |= found
-            values = {key: value for key, value in values.items() if key not in found}
+        while errors := self._invalid(values):
+            invalid |= errors
+            values = {key: value for key, value in values.items() if key not in errors}
         return values, invalid
 
     def _invalid(self, stored: Values) -> dict[str, str]:
-        """A problem counts for all keys of its group. Those of the file are not included."""
+        """Return the stored keys that fail validation, each with the reason.
+
+        A problem counts for all keys of its group. Keys that the file sets are left out.
+        """
         try:
             stored_types(stored)
             self.config(stored)
@@ -109,7 +130,10 @@ class Layers:
         return {}
 
     def checked_config(self, stored: Values) -> Config:
-        """Raises `ConfigError` with a line for every problem."""
+        """Build the configuration from the file and the stored settings.
+
+        Raises `ConfigError` with a line for every problem.
+        """
         try:
             config = self.config(stored)
         except InputErrors as exc:
@@ -120,32 +144,42 @@ class Layers:
 
 
 def _inner(value: object, name: str) -> object:
+    """Return the entry `name` of a dictionary, or None if it is missing or `value` is no dictionary."""
     return value.get(name) if isinstance(value, dict) else None
 
 
 def no_file() -> Document:
+    """Return an empty document that stands for a missing provisioning.yaml."""
     return Document(DEFAULT_CONFIG, BytesIO(b"{}"))
 
 
 def layers_of(config: Config, environ: Mapping[str, str]) -> Layers:
+    """Return the `Layers` for the file that `config` was loaded from, or an empty file if it has none."""
     return Layers(config.document or no_file(), environ)
 
 
 def load_file(file: Path | None, environ: Mapping[str, str]) -> Config:
-    """The configuration without the stored settings. None: the default file, if it exists."""
+    """Load the configuration without the stored settings.
+
+    If `file` is None, use the default file if it exists.
+    """
     document = no_file() if file is None and is_missing(DEFAULT_CONFIG) else Document(file or DEFAULT_CONFIG)
     return Layers(document, environ).checked_config({})
 
 
 def load_settings(file: Path | None, environ: Mapping[str, str]) -> Config:
-    """The configuration with the stored settings, but without their secrets. Raises `ConfigError`."""
+    """Load the configuration with the stored settings, but without their secrets. Raises `ConfigError`."""
     return with_stored(load_file(file, environ), environ)
 
 
 def with_stored(
     config: Config, environ: Mapping[str, str], rows: list[settings.StoredSetting] | None = None
 ) -> Config:
-    """The same for the file of `config`, with `rows` or else the settings that the database has now."""
+    """Return `config` rebuilt with the valid stored settings, but without their secrets. Raises
+    `ConfigError`.
+
+    The settings are `rows`, or else those in the database.
+    """
     layers = layers_of(config, environ)
     rows = settings.peek(config.paths.database) if rows is None else rows
     stored, _ = layers.usable(open_settings(rows, None))
@@ -153,12 +187,15 @@ def with_stored(
 
 
 def stored_types(stored: Values) -> Mapping[str, ServerType]:
-    """Raises `InputErrors`."""
+    """Parse the server types among the stored settings, by name. Raises `InputErrors`."""
     return parse_server_types(keys.named(stored, keys.SERVER_TYPES))
 
 
 def open_server_types(config: Config) -> ServerTypes:
-    """Those of the file and the stored ones. The file must exist if provisioning.yaml names it."""
+    """Load the server types of the file and the stored ones.
+
+    The file must exist if provisioning.yaml names it.
+    """
     is_named = layers_of(config, {}).line_of("paths.server_types") is not None
     server_types = ServerTypes(config.paths.server_types, optional=not is_named)
     server_types.use_stored(stored_types(config.stored))

@@ -20,23 +20,26 @@ class OwnAddress:
 
 
 def own_addresses() -> list[OwnAddress]:
-    """Those on a LAN, the most likely one first: on an interface that is up and has the default route."""
+    """Return this machine's LAN addresses.
+
+    The most likely one is first: on an interface that is up and has the default route.
+    """
     try:
-        found = interfaces.interfaces()
+        nics = interfaces.interfaces()
     except OSError:
         return []
     routed = _default_routes()
     return [
-        OwnAddress(one.name, address)
-        for one in sorted(found, key=lambda one: (not one.up, routed.get(one.name, 1 << 32)))
-        for address in one.addresses
+        OwnAddress(nic.name, address)
+        for nic in sorted(nics, key=lambda nic: (not nic.up, routed.get(nic.name, 1 << 32)))
+        for address in nic.addresses
         # A VPN such as Tailscale has no MAC address, and no machine boots from it.
-        if one.mac and not one.loopback and not address.is_link_local and address.network.prefixlen < 31
+        if nic.mac and not nic.loopback and not address.is_link_local and address.network.prefixlen < 31
     ]
 
 
 def _default_routes() -> dict[str, int]:
-    """The metric of each interface's default route."""
+    """Return the metric of each interface's default route."""
     with suppress(OSError):
         routes = (line.split() for line in ROUTES.read_text().splitlines()[1:])
         return {route[0]: int(route[6]) for route in routes if route[1] == route[7] == "00000000"}
@@ -44,14 +47,16 @@ def _default_routes() -> dict[str, int]:
 
 
 def proposed_address(config: Config) -> OwnAddress | None:
-    """The first address that fits what the configuration says already."""
+    """Return the first LAN address that fits the configured PXE interface, subnet and listen address, or
+    None.
+    """
     pxe, listen = config.pxe, ip_address(config.server.listen_host)
     fitting = (
-        one
-        for one in own_addresses()
-        if pxe.interface in (None, one.interface)
-        and (pxe.subnet is None or one.address.ip in pxe.subnet)
-        and (listen.is_unspecified or listen == one.address.ip)
+        own
+        for own in own_addresses()
+        if pxe.interface in (None, own.interface)
+        and (pxe.subnet is None or own.address.ip in pxe.subnet)
+        and (listen.is_unspecified or listen == own.address.ip)
     )
     return next(fitting, None)
 
@@ -65,7 +70,7 @@ def has_moved(config: Config) -> bool:
     url = urlsplit(server.public_url)
     try:
         address = IPv4Address(url.hostname or "")
-        own = {it.ip for one in interfaces.interfaces() for it in one.addresses}
+        own = {assigned.ip for nic in interfaces.interfaces() for assigned in nic.addresses}
     except (OSError, ValueError):
         return False
     is_own_port = url.scheme == "http" and (url.port or 80) == server.listen_port
@@ -73,7 +78,10 @@ def has_moved(config: Config) -> bool:
 
 
 def url_at(config: Config, own: OwnAddress | None) -> str:
-    """provd's URL at this address. Without one, it is where provd listens."""
+    """Return provd's HTTP URL at the address `own`.
+
+    Without one, use the listen address, or localhost for a wildcard.
+    """
     server = config.server
     if own is not None:
         return f"http://{own.address.ip}:{server.listen_port}"

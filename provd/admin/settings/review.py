@@ -1,4 +1,4 @@
-"""What is missing in settings that are valid. The dashboard and `provd check-config` show it."""
+"""Checks for what is missing in settings that are valid. The dashboard and `provd check-config` show them."""
 
 from provd.admin.settings.layers import layers_of
 from provd.config import first_start
@@ -8,21 +8,26 @@ from provd.domain.checks import Check, ok, warning
 
 
 def unconfirmed_network() -> Check:
+    """Return the check that says that the network for PXE boot is not confirmed yet."""
     return first_start.unconfirmed_network("Network")
 
 
 def root_password(is_set: bool) -> Check:
+    """Return the check that says whether a root password for new hosts is set."""
     if is_set:
         return ok("Root password", "New hosts get the password that was set.")
     return first_start.no_root_password("Root password")
 
 
 def example_values(config: Config, server_types: ServerTypes) -> Check:
+    """Return a warning that lists the values in the YAML files that are ignored as those of the example, or
+    OK.
+    """
     by_file = {config.source: layers_of(config, {}).ignored, server_types.path: server_types.ignored}
-    if found := [f"{', '.join(keys)} in {file}" for file, keys in by_file.items() if keys]:
+    if ignored := [f"{', '.join(keys)} in {file}" for file, keys in by_file.items() if keys]:
         return warning(
             "Example values",
-            f"provd ignores these values, because they are those of the example: {'; '.join(found)}.",
+            f"provd ignores these values, because they are those of the example: {'; '.join(ignored)}.",
             advice="Remove them from the file, or replace them with your own.",
         )
     return ok("Example values", "The files have none.")

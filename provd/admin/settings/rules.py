@@ -20,7 +20,9 @@ SERVICES = (
     *("ntfy", "gotify", "tgram", "mailto", "discord", "slack", "matrix", "pover", "pbul", "signal"),
     *("hassio", "mmost", "rocket", "nctalk", "gchat", "bark", "apprise", "json"),
 )
-"""Schemes of apprise, each also with an s for TLS. Others read key files or start programs."""
+"""The apprise schemes that may be stored, each also with an s for TLS. Others read key files or start
+programs.
+"""
 PARAMETERS = frozenset(
     {
         *("token", "auth", "mode", "user", "pass", "password", "verify", "port", "format"),
@@ -28,11 +30,14 @@ PARAMETERS = frozenset(
         *("priority", "tags", "topic", "thread", "channel", "sound", "silent", "click"),
     }
 )
-"""Of apprise URLs. Others name templates and keys in files."""
+"""The parameters that a stored apprise URL may have. Others name templates and keys in files."""
 ONLY_IN_FILE = "is only possible in provisioning.yaml"
 
 
 def server_type_errors(types: Mapping[str, ServerType]) -> Iterator[Problem]:
+    """Yield the problems of power drivers that a stored server type must not have, such as those that run
+    programs.
+    """
     for key, server_type in types.items():
         for number, driver in enumerate(server_type.power):
             here = (SERVER_TYPES, key, "power", number)
@@ -43,6 +48,9 @@ def server_type_errors(types: Mapping[str, ServerType]) -> Iterator[Problem]:
 
 
 def target_errors(name: str, target: NotifyTarget) -> Iterator[Problem]:
+    """Yield the problems of a stored notification target: it names a file, or its URL or webhook secret is
+    missing or not allowed.
+    """
     here = (NOTIFY, name)
     for key in ("url_file", "secret_file"):
         if getattr(target, key) is not None:
@@ -62,7 +70,10 @@ def target_errors(name: str, target: NotifyTarget) -> Iterator[Problem]:
 
 
 def _url_error(url: str) -> str:
-    """The reason does not quote the URL, which has secrets."""
+    """Return why an apprise URL must not be stored, or an empty text.
+
+    The reason does not quote the URL, which has secrets.
+    """
     scheme, _, rest = url.partition("://")
     if not rest or "://" in rest or re.search(r"\s", url):
         return "must be one apprise URL without spaces, like ntfys://ntfy.sh/TOPIC"
@@ -75,20 +86,24 @@ def _url_error(url: str) -> str:
 
 
 def raid_errors(install: InstallSection) -> Iterator[Problem]:
+    """Yield a problem if the RAID level is not one of those that the file system supports."""
     levels = RAIDS[install.filesystem]
     if levels and install.raid not in levels:
         yield ("install", "raid"), f"must be one of {', '.join(levels)} for {install.filesystem}"
 
 
 def disk_count_errors(key: str, server_type: ServerType) -> Iterator[Problem]:
-    """Without `disks`, its hosts can name theirs, or keep those that they have."""
+    """Yield a problem if the server type lists too few disks for its RAID level.
+
+    Listing none is fine: its hosts can then name theirs, or keep those that they have.
+    """
     fewest = RAIDS[server_type.filesystem or "zfs"].get(server_type.raid or "", 0)
     if 0 < len(server_type.disks) < fewest:
         yield (SERVER_TYPES, key, "disks"), f"must have at least {fewest} disks for {server_type.raid}"
 
 
 def lan_errors(config: Config) -> Iterator[Problem]:
-    """This machine must have the interface, with an address in the subnet."""
+    """Yield a problem unless this machine has the PXE interface, with an address in the PXE subnet."""
     name, subnet = config.pxe.lan
     key = "interface"
     try:

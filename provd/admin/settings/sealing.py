@@ -15,26 +15,34 @@ MASK = "***"
 
 
 def _places(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], str]]:
-    """Each secret of a mapping: the path of the mapping that has it, that mapping, and its name."""
+    """Yield where a notification target or server type has a secret: the path of the mapping that holds it,
+    that mapping, and its name there.
+    """
     if not isinstance(value, dict):
         return
-    found: list[tuple[KeyPath, object, str]] = []
+    candidates: list[tuple[KeyPath, object, str]] = []
     if path_of(key)[0] == NOTIFY:
-        found = [((), value, name) for name in ("url", "webhook", "secret")]
+        candidates = [((), value, name) for name in ("url", "webhook", "secret")]
     elif path_of(key)[0] == SERVER_TYPES:
         drivers = value["power"] if isinstance(value.get("power"), list) else []
-        found = [(("power", number), driver, "password") for number, driver in enumerate(drivers)]
-        found.append((("profile",), value.get("profile"), "subscription_key"))
-    yield from ((path, one, name) for path, one, name in found if isinstance(one, dict) and one.get(name))
+        candidates = [(("power", number), driver, "password") for number, driver in enumerate(drivers)]
+        candidates.append((("profile",), value.get("profile"), "subscription_key"))
+    yield from (
+        (path, holder, name)
+        for path, holder, name in candidates
+        if isinstance(holder, dict) and holder.get(name)
+    )
 
 
 def secrets_in(key: str, value: object) -> list[str]:
+    """Return the secrets that the value of this setting contains, in plain text."""
     if key in SECRETS and isinstance(value, str):
         return [value]
     return [str(holder[name]) for _, holder, name in _places(key, value)]
 
 
 def masked(key: str, value: object) -> object:
+    """Return a copy of the setting's value with *** in place of each secret."""
     if key in SECRETS:
         return MASK
     value = deepcopy(value)
@@ -44,7 +52,7 @@ def masked(key: str, value: object) -> object:
 
 
 def without_secrets(key: str, value: object) -> object:
-    """None if nothing is left that works."""
+    """Return a copy of the setting's value without its secrets, or None if it is useless without them."""
     if key in SECRETS or path_of(key)[0] == NOTIFY:
         return None
     value = deepcopy(value)
@@ -60,26 +68,35 @@ def restore_secrets(key: str, value: object, old: object) -> list[Problem]:
     """
 
     def identity(holder: dict[str, Any], name: str) -> object:
+        """Return what must be equal for an old secret to be kept: its name, and for a password the rest of
+        its driver.
+        """
         return (name, {**holder, name: ""} if name == "password" else None)
 
     known = [(identity(holder, name), holder[name]) for _, holder, name in _places(key, old)]
     problems: list[Problem] = []
     for path, holder, name in _places(key, value):
         if holder[name] == MASK:
-            holder[name] = next((secret for one, secret in known if one == identity(holder, name)), None)
+            holder[name] = next(
+                (secret for known_as, secret in known if known_as == identity(holder, name)), None
+            )
             if holder[name] is None:
                 problems.append(((*path_of(key), *path, name), "must be entered again"))
     return problems
 
 
 def seal_setting(key: str, value: object, seal: Seal) -> StoredSetting:
+    """Return the database row for a setting.
+
+    If it has secrets, the row holds a masked value and the encrypted whole.
+    """
     if (shown := masked(key, value)) == value:
         return StoredSetting(key, value)
     return StoredSetting(key, shown, seal.seal(json.dumps(value).encode(), seal_context(key)))
 
 
 def open_setting(row: StoredSetting, seal: Seal | None) -> object:
-    """None if it has secrets that do not open."""
+    """Return the value of a stored setting with its secrets, or None if they cannot be decrypted."""
     if row.sealed is None:
         return row.value
     try:
@@ -89,7 +106,10 @@ def open_setting(row: StoredSetting, seal: Seal | None) -> object:
 
 
 def open_settings(rows: Iterable[StoredSetting], seal: Seal | None) -> dict[str, object]:
-    """Secrets that do not open are left out."""
+    """Return the values of the stored settings by key.
+
+    Secrets that cannot be decrypted are left out, and so is a setting that is useless without them.
+    """
     opened = ((row, open_setting(row, seal)) for row in rows)
     values = {
         row.key: without_secrets(row.key, row.value) if value is None else value for row, value in opened

@@ -36,13 +36,16 @@ log = logging.getLogger("provd.settings")
 DEFAULT_TYPE_KEY = f"{keys.SERVER_TYPES}.default"
 DEFAULT_TYPE = {"display_name": "Proxmox VE node", "boot_disk": "system disk", "hostname_prefix": "pve"}
 PASSWORD_LENGTHS = range(8, 65)
-"""What Proxmox VE accepts."""
+"""The lengths of a root password that Proxmox VE accepts."""
 IDLE_CHECK_SECONDS = 5.0
 WRITE_SECONDS = 30.0
 
 
 class Settings:
-    """It updates the `config`, `server_types` and `notifier` that all parts of the daemon share."""
+    """The stored settings of the running daemon.
+
+    A change updates the `config`, `server_types` and `notifier` that all its parts share.
+    """
 
     def __init__(
         self,
@@ -66,7 +69,7 @@ class Settings:
             sealing.open_settings(fleet.store.read(settings.everything), seal)
         )
         self.stored: Values = usable
-        """With their secrets."""
+        """The valid stored settings, with their secrets."""
         self.invalid = invalid
         """The stored keys that provd ignores, each with the reason."""
         for key, reason in invalid.items():
@@ -84,7 +87,10 @@ class Settings:
             await self.change({DEFAULT_TYPE_KEY: DEFAULT_TYPE}, by="provd")
 
     def file_of(self, key: str) -> str:
-        """The file that decides this key, so that a stored value has no effect. Empty: there is none."""
+        """Return the YAML file that decides this key, so that a stored value has no effect, or an empty text.
+
+        For provisioning.yaml, it has the form `path:line`.
+        """
         section, *name = path_of(key)
         if section == keys.SERVER_TYPES:
             return str(self._server_types.path) if name[0] in self._server_types.from_file else ""
@@ -92,10 +98,13 @@ class Settings:
         return "" if line is None else f"{self.layers.document.source}:{line}"
 
     async def change(self, changes: Values, *, by: str) -> None:
-        """Save all changes or none. None removes a key. Raises `Invalid` and `Conflict`."""
+        """Validate, save and apply all changes or none.
+
+        The value None removes a key. Raises `Invalid` and `Conflict`.
+        """
         async with self._lock:
             try:
-                stored = self._with(changes)
+                stored = self._with_changes(changes)
                 changed = [
                     key for key in changes if changes[key] in EMPTY or stored[key] != self.stored.get(key)
                 ]
@@ -104,6 +113,7 @@ class Settings:
                 raise Invalid(str(exc), show_path(exc.found[0][0]), exc.found) from exc
 
             def write(change: Change) -> None:
+                """Check the hosts against the new settings, save or remove the changed keys, and log that."""
                 rows = {row.key for row in settings.everything(change.db)}
                 if not (saved := [key for key in changed if key in stored or key in rows]):
                     return
@@ -122,18 +132,24 @@ class Settings:
             await self.end_account_sessions()
 
     async def end_account_sessions(self) -> None:
-        """If the sign-in with accounts is off. Their roles stay."""
+        """Sign out all Proxmox VE accounts if the sign-in with accounts is off. Their roles stay."""
         if not self._config.proxmox.sign_in:
             with trio.fail_after(WRITE_SECONDS, shield=True):
                 await self._fleet.change(lambda change: accounts.sign_out(change.db))
 
     async def propose(self, values: Values, *, by: str) -> None:
-        """Like `change`, for only those keys that neither a file nor an administrator has set."""
+        """Save those of the values whose keys neither a file nor an administrator has set.
+
+        Raises like `change`.
+        """
         unset = (key for key in values if not self.file_of(key) and not self.layers.is_set(key, self.stored))
         await self.change({key: values[key] for key in unset}, by=by)
 
     async def use_ssh_port(self, port: int, *, by: str) -> None:
-        """It applies at once, so no operation may run. Raises `Invalid` if a file sets another one."""
+        """Save the SSH port and apply it at once, so no operation may be running.
+
+        Raises `Invalid` if a file sets another one.
+        """
         config = self._config
         if port != config.ssh.port:
             await self.change({keys.SSH_PORT: str(port)}, by=by)
@@ -149,7 +165,10 @@ class Settings:
         await self.change({keys.ROOT_HASH: hashed.reveal()}, by=by)
 
     def proposed_network(self, interface: str | None = None) -> dict[str, str]:
-        """Interface, subnet and public URL for this machine. Only the URL if it has no address on a LAN."""
+        """Return the proposed PXE interface, subnet and public URL by key.
+
+        It has only the URL if this machine has no fitting LAN address.
+        """
         config = self.wanted
         has_left = self.is_url_outdated and not self.file_of("pxe.subnet") and not proposed_address(config)
         if interface is not None and (interface != config.pxe.interface or has_left):
@@ -160,10 +179,14 @@ class Settings:
 
     @property
     def is_url_outdated(self) -> bool:
+        """Whether the stored public URL applies and names an address that this machine no longer has."""
         return keys.PUBLIC_URL in self.stored and not self.file_of(keys.PUBLIC_URL) and has_moved(self.wanted)
 
     async def confirm_network(self, chosen: Values | None = None, *, by: str) -> None:
-        """Turn network boot on. provd's proposal fills in what is neither `chosen` nor set."""
+        """Turn PXE boot on and save its network settings.
+
+        provd's proposal fills in what is neither `chosen` nor set. Raises `Invalid`.
+        """
         given = {key: value for key, value in (chosen or {}).items() if value not in EMPTY}
         interface = given.get("pxe.interface")
         proposed = self.proposed_network(str(interface) if interface else None)
@@ -183,19 +206,22 @@ class Settings:
     @property
     def pending(self) -> list[str]:
         """The saved keys that do not apply yet."""
-        found = {key for key in keys.WHEN_IDLE if self.stored.get(key) != self._config.stored.get(key)}
+        waiting = {key for key in keys.WHEN_IDLE if self.stored.get(key) != self._config.stored.get(key)}
         if self.layers.is_set(keys.PUBLIC_URL, self.stored):
-            return sorted(found)
+            return sorted(waiting)
         moved = self.wanted.server.public_url != self._config.server.public_url
-        return sorted(found | {keys.PUBLIC_URL} if moved else found)
+        return sorted(waiting | {keys.PUBLIC_URL} if moved else waiting)
 
     def build_again(self) -> None:
-        """End `wait_until_due` at once."""
+        """Make the daemon rebuild its parts at once, even if it is busy, by ending `wait_until_due`."""
         self._is_urgent = True
         self.changed.notify()
 
     async def wait_until_due(self, busy: Callable[[], str]) -> Config:
-        """Return the new configuration when some keys are pending and nothing is `busy`."""
+        """Wait until some keys are pending and nothing is `busy`, or `build_again` is called.
+
+        Return the new configuration.
+        """
         while True:
             changed = self.changed.next()
             if not self.layers.is_set(keys.PUBLIC_URL, self.stored):
@@ -205,7 +231,13 @@ class Settings:
             with trio.move_on_after(IDLE_CHECK_SECONDS):
                 await changed.wait()
 
-    def _with(self, changes: Values) -> dict[str, object]:
+    def _with_changes(self, changes: Values) -> dict[str, object]:
+        """Return the stored settings with the changes applied, without saving them. An empty value removes a
+        key, and *** keeps a secret.
+
+        Raises `InputErrors` for a key that provd does not store or that a file sets, and for a value of the
+        example.
+        """
         stored = dict(self.stored)
         problems: list[Problem] = []
         for key, value in changes.items():
@@ -226,6 +258,10 @@ class Settings:
         return stored
 
     def _validate(self, stored: Values, changed: Sequence[str]) -> tuple[Config, Mapping[str, ServerType]]:
+        """Return the configuration and the server types for these settings.
+
+        Raises `InputErrors` if they break a rule; some rules apply only to `changed` keys.
+        """
         config, types = self.layers.config(stored), stored_types(stored)
         problems = list(rules.server_type_errors(types))
         for name, server_type in types.items():
@@ -243,8 +279,14 @@ class Settings:
         return config, types
 
     def _check_hosts(self, db: Db, config: Config, types: Mapping[str, ServerType]) -> None:
-        """Every host keeps a valid plan, and a running rebuild keeps the plan that was checked."""
-        running = {one.host_id: one for one in operations.active(db) if TRAITS[one.kind].states}
+        """Raise `Conflict` if the new settings remove a server type that is in use, make a host impossible to
+        install, or change the plan of a running rebuild.
+        """
+        running = {
+            operation.host_id: operation
+            for operation in operations.active(db)
+            if TRAITS[operation.kind].states
+        }
         for host in hosts.everyone(db):
             old, new = self._server_types.of(host), types.get(host.server_type)
             if old is not None and new is None:
@@ -260,12 +302,19 @@ class Settings:
                 and not before.root_password_hash
             ):
                 before = evolve(before, root_password_hash=after.root_password_hash)  # It waits for one.
-            if (one := running.get(host.id)) and (before, _set_up(old)) != (after, _set_up(new)):
+            if (operation := running.get(host.id)) and (before, _post_install_settings(old)) != (
+                after,
+                _post_install_settings(new),
+            ):
                 raise Conflict(
-                    f"{one.noun} {one.id} of {host.hostname} uses these settings. Save them when it has ended"
+                    f"{operation.noun} {operation.id} of {host.hostname} uses these settings. "
+                    "Save them when it has ended"
                 )
 
     def _apply(self, stored: Values, wanted: Config, types: Mapping[str, ServerType]) -> None:
+        """Take over the new settings, apply those that need no rebuild of the daemon's parts, and signal the
+        change.
+        """
         self.stored, self.wanted = stored, wanted
         config = self._config
         config.install, config.credentials = wanted.install, wanted.credentials
@@ -277,13 +326,13 @@ class Settings:
             [
                 self._notifier.targets[name]
                 if self.file_of(f"{keys.NOTIFY}.{name}")
-                else read_target(name, one, None)
-                for name, one in config.notify.items()
+                else read_target(name, target, None)
+                for name, target in config.notify.items()
             ]
         )
         self.changed.notify()
 
 
-def _set_up(server_type: ServerType | None) -> object:
-    """What a host gets after its installation."""
+def _post_install_settings(server_type: ServerType | None) -> object:
+    """Return what a host of this type gets after its installation: the GPU setting and the profile."""
     return server_type and (server_type.gpu, server_type.profile)

@@ -1,1 +1,5 @@
-"""Watches whether the nodes of the cluster are online and their pools whole, and says what needs a person."""
+"""Watches whether the nodes are online and their disks healthy, and turns problems into alerts.
+
+Their delivery is in `provd.monitoring.notifications`, and the rules for the status of a node are in
+`provd.domain.health`.
+"""

@@ -1,4 +1,4 @@
-"""Notifies each concern once when it begins, gets worse and ends, unless the owner has accepted it.
+"""Notifies each alert once when it begins, gets worse and ends, unless the owner has accepted it.
 
 It contacts no other machine, so nothing that hangs delays it. While the database cannot be written, it works
 from memory.
@@ -30,9 +30,9 @@ EVERY = 30.0
 SETTLE_SECONDS = 120.0
 """An improvement counts when it has lasted this long."""
 START_SECONDS = 300.0
-"""After a start, provd needs this time to look at everything. Nothing counts as solved until then."""
+"""The time that provd needs after a start to check everything. Nothing counts as solved until then."""
 LONGEST_WAIT = timedelta(days=1)
-"""A restart begins each grace anew, unless the concern has already waited this long."""
+"""A restart of provd begins each grace period anew, unless the alert has already waited this long."""
 
 JUDGE = BackgroundJob(
     name="judge",
@@ -45,6 +45,8 @@ JUDGE = BackgroundJob(
 
 
 class Transition(Enum):
+    """How an alert differs from what was last recorded about it."""
+
     BEGINS = auto()
     WORSE = auto()
     BETTER = auto()
@@ -55,12 +57,14 @@ _BAD = (Transition.BEGINS, Transition.WORSE)
 
 
 class Alerting:
+    """Tracks which alerts were notified or accepted, and logs their changes for the notifier."""
+
     def __init__(self, fleet: Fleet, reports: Callable[[], Mapping[str, NodeReport]]) -> None:
         self._fleet = fleet
         self._reports = reports
         self._alarms = self._saved = fleet.store.read(notifications.alarms)
         self._since: dict[tuple[str, Transition], float] = {}
-        """When each turn that does not count yet was first seen."""
+        """When each transition that does not count yet was first seen."""
         self._waiting = fleet.store.read(notifications.waiting)
         self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
         self._started = trio.current_time()
@@ -68,43 +72,55 @@ class Alerting:
         fleet.background_jobs.add(ScheduledJob(JUDGE))
 
     async def serve(self, find: Callable[[], Sequence[Finding]]) -> None:
+        """Evaluate the alerts that `find` returns every `EVERY` seconds, until cancelled."""
         while True:
             await self.judge(find)
             await trio.sleep(EVERY)
 
     async def judge(self, find: Callable[[], Sequence[Finding]]) -> None:
+        """Compare the current alerts with the recorded ones, and save each change that has outlasted its
+        grace period.
+
+        An alert that begins, gets worse or ends is logged, so that it is notified.
+        """
         async with self._lock:
             findings, at = find(), trio.current_time()
-            concerns = {one.id: one for one in findings if isinstance(one, Alert)}
-            turns = self._turns(concerns, [one for one in findings if isinstance(one, Unseen)])
-            self._since = {one: self._since.get(one, at) for one in turns}
+            alerts = {finding.id: finding for finding in findings if isinstance(finding, Alert)}
+            transitions = self._turns(
+                alerts, [finding for finding in findings if isinstance(finding, Unseen)]
+            )
+            self._since = {pending: self._since.get(pending, at) for pending in transitions}
             alarms, notes = dict(self._alarms), []
-            for (key, turn), since in tuple(self._since.items()):
-                grace = _grace_seconds(concerns[key], turn) if turn in _BAD else SETTLE_SECONDS
+            for (key, transition), since in tuple(self._since.items()):
+                grace = _grace_seconds(alerts[key], transition) if transition in _BAD else SETTLE_SECONDS
                 if at - since < (min(grace, START_SECONDS) if key in self._delayed else grace):
                     continue
-                del self._since[key, turn]
-                if turn is Transition.ENDS:
+                del self._since[key, transition]
+                if transition is Transition.ENDS:
                     if (old := alarms.pop(key)).accepted is None:
                         notes.append(self._note(key, old, Event.CONCERN_ENDED, f"Solved: {old.message}"))
-                elif turn is Transition.BETTER:
+                elif transition is Transition.BETTER:
                     old = alarms[key]
                     alarms[key] = evolve(
-                        _alarm(concerns[key]), is_notified=old.is_notified, accepted=old.accepted
+                        _alarm(alerts[key]), is_notified=old.is_notified, accepted=old.accepted
                     )
                 else:
-                    alarms[key] = evolve(_alarm(concerns[key]), is_notified=True)
-                    event = concerns[key].event if turn is Transition.BEGINS else Event.CONCERN_WORSE
+                    alarms[key] = evolve(_alarm(alerts[key]), is_notified=True)
+                    event = alerts[key].event if transition is Transition.BEGINS else Event.CONCERN_WORSE
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
-            await self._keep_waiting()
+            await self._save_waiting()
         await self._fleet.background_jobs.report(JUDGE)
 
-    async def _keep_waiting(self) -> None:
-        """After a start, a concern can be missing only because provd has not looked yet."""
+    async def _save_waiting(self) -> None:
+        """Save since when each new or worse alert has been waiting for its grace period to end.
+
+        It does nothing soon after a start, when an alert can be missing only because provd has not checked
+        yet.
+        """
         if trio.current_time() - self._started < START_SECONDS:
             return
-        waiting = {key: self._waiting.get(key, now()) for key, turn in self._since if turn in _BAD}
+        waiting = {key: self._waiting.get(key, now()) for key, kind in self._since if kind in _BAD}
         self._delayed &= waiting.keys()
         if waiting != self._waiting:
             self._waiting = waiting
@@ -112,17 +128,22 @@ class Alerting:
                 await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
 
     def _turns(
-        self, concerns: Mapping[str, Alert], unseen: Sequence[Unseen]
+        self, alerts: Mapping[str, Alert], unseen: Sequence[Unseen]
     ) -> Iterator[tuple[str, Transition]]:
-        """How the concerns differ from what the owner knows."""
+        """Yield the ID and transition of each alert that has begun, got worse, got better or ended since it
+        was recorded.
+
+        Alerts of a node that is missing or being worked on are skipped. Nothing improves soon after a start,
+        or while `unseen` hides it.
+        """
         reports = self._reports()
-        for key, concern in concerns.items():
-            node = reports.get(concern.host.hostname) if concern.host and concern.report is None else None
-            if concern.event is None or (node is not None and _explains_trouble(node)):
+        for key, alert in alerts.items():
+            node = reports.get(alert.host.hostname) if alert.host and alert.report is None else None
+            if alert.event is None or (node is not None and _explains_trouble(node)):
                 continue
             if key not in self._alarms:
                 yield key, Transition.BEGINS
-            elif _facts(concern) - self._alarms[key].facts:
+            elif _facts(alert) - self._alarms[key].facts:
                 yield key, Transition.WORSE
         if trio.current_time() - self._started < START_SECONDS:
             return
@@ -130,46 +151,59 @@ class Alerting:
             node = reports.get(alarm.hostname)
             if node and (node.reading.contact is not Contact.ONLINE or node.health.status in AT_WORK):
                 continue
-            if any(one.hides(alarm) for one in unseen):
+            if any(hidden.hides(alarm) for hidden in unseen):
                 continue
-            if key not in concerns:
+            if key not in alerts:
                 yield key, Transition.ENDS
-            elif _facts(concerns[key]) < alarm.facts:
+            elif _facts(alerts[key]) < alarm.facts:
                 yield key, Transition.BETTER
 
     @property
     def has_accepted(self) -> bool:
-        return any(one.accepted for one in self._alarms.values())
+        """Whether the owner has accepted at least one alert."""
+        return any(alarm.accepted for alarm in self._alarms.values())
 
     def acceptance_of(self, concern: Alert) -> Acceptance | None:
-        """None also if it is worse than what was accepted."""
+        """Return who accepted the alert and when, or None if it is not accepted or has got worse since."""
         alarm = self._alarms.get(concern.id)
         return alarm.accepted if alarm is not None and _facts(concern) <= alarm.facts else None
 
     def standing(self, concerns: Sequence[Alert]) -> list[NewActivity]:
-        """What was notified and is not known to be solved, for a target that has missed it."""
-        found = {key: self._warning(key, one) for key, one in self._alarms.items() if one.accepted is None}
-        for one in concerns:
+        """Return a warning for each alert that was notified and is neither accepted nor known to be solved,
+        for a target that has missed it.
+        """
+        notes = {
+            key: self._warning(key, alarm) for key, alarm in self._alarms.items() if alarm.accepted is None
+        }
+        for alert in concerns:
             # The watch of the nodes names its own.
-            if one.id in found or (one.event is None and one.report is None and not self.acceptance_of(one)):
-                found[one.id] = self._warning(one.id, _alarm(one), one.event)
-        return list(found.values())
+            if alert.id in notes or (
+                alert.event is None and alert.report is None and not self.acceptance_of(alert)
+            ):
+                notes[alert.id] = self._warning(alert.id, _alarm(alert), alert.event)
+        return list(notes.values())
 
     async def accept(self, key: str, concerns: Sequence[Alert], by: str) -> None:
-        """Raises `NotFound`, `Conflict` and `StoreUnavailable`."""
-        if (concern := next((one for one in concerns if one.id == key), None)) is None:
+        """Record that the owner accepts the alert with the ID `key`, which silences it until it gets worse.
+
+        Raises `NotFound`, `Conflict` and `StoreUnavailable`.
+        """
+        if (alert := next((other for other in concerns if other.id == key), None)) is None:
             raise NotFound(f"nothing with the ID {key[:80]!r} needs attention. See `provd attention list`")
-        if not concern.can_accept:
-            raise Conflict(f"{key} cannot be accepted. {concern.remedy}")
+        if not alert.can_accept:
+            raise Conflict(f"{key} cannot be accepted. {alert.remedy}")
         async with self._lock:
-            if self.acceptance_of(concern) is None:
+            if self.acceptance_of(alert) is None:
                 is_notified = key in self._alarms and self._alarms[key].is_notified
-                alarm = evolve(_alarm(concern), is_notified=is_notified, accepted=Acceptance(by=by, at=now()))
+                alarm = evolve(_alarm(alert), is_notified=is_notified, accepted=Acceptance(by=by, at=now()))
                 note = self._note(key, alarm, Event.CONCERN_ACCEPTED, f"{by} accepted: {alarm.message}")
                 await self._save({**self._alarms, key: alarm}, [note])
 
     async def reopen(self, key: str, by: str) -> None:
-        """Raises `NotFound` and `StoreUnavailable`."""
+        """Withdraw the acceptance of the alert with the ID `key`.
+
+        Raises `NotFound` and `StoreUnavailable`.
+        """
         async with self._lock:
             alarms = dict(self._alarms)
             if (alarm := alarms.pop(key, None)) is None or alarm.accepted is None:
@@ -180,7 +214,10 @@ class Alerting:
             await self._save(alarms, [self._note(key, alarm, Event.CONCERN_REOPENED, message)])
 
     async def _keep(self, alarms: Mapping[str, Alarm], notes: Sequence[NewActivity]) -> None:
-        """In the database, or else in memory."""
+        """Save the alarms and log the notes.
+
+        If the database is unavailable, keep the alarms in memory and queue the notes.
+        """
         if notes or alarms != self._saved:
             try:
                 await self._save(alarms, notes)
@@ -190,45 +227,60 @@ class Alerting:
         self._alarms = alarms
 
     async def _save(self, alarms: Mapping[str, Alarm], notes: Sequence[NewActivity]) -> None:
+        """Write the alarms and the notes to the database, after any queued rows.
+
+        Raises `StoreUnavailable`.
+        """
         await self._fleet.write_pending()  # Older rows come first.
         await self._fleet.change(partial(_write, alarms, notes))
         self._alarms = self._saved = alarms
 
     def _warning(self, key: str, alarm: Alarm, event: Event | None = None) -> NewActivity:
+        """Return a warning for the activity log with the alarm's message and remedy."""
         note = self._note(key, alarm, event or Event.CONCERN_BEGAN, f"{alarm.message} {alarm.remedy}")
         return evolve(note, level=Level.WARNING)
 
     def _note(self, key: str, alarm: Alarm, event: Event, message: str) -> NewActivity:
+        """Return an activity row about the alert `key`, linked to the alarm's host if it has one."""
         everyone = self._fleet.store.read_cached(hosts.everyone)
-        host_id = next((one.id for one in everyone if one.hostname == alarm.hostname), None)
+        host_id = next((host.id for host in everyone if host.hostname == alarm.hostname), None)
         return NewActivity(event=event, message=message, host_id=host_id, concern=key)
 
 
 def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Change) -> None:
+    """Replace the stored alarms, and add the notes to the activity log."""
     notifications.replace_alarms(change.db, alarms)
     for note in notes:
         change.note(note)
 
 
-def _grace_seconds(concern: Alert, turn: Transition) -> float:
-    if turn is Transition.WORSE and concern.grace_if_worse is not None:
+def _grace_seconds(concern: Alert, transition: Transition) -> float:
+    """Return how many seconds an alert must have existed, or been worse, before that is notified."""
+    if transition is Transition.WORSE and concern.grace_if_worse is not None:
         return concern.grace_if_worse.total_seconds()
     return concern.grace.total_seconds()
 
 
 def _explains_trouble(node: NodeReport) -> bool:
-    """One cause makes one alarm, and planned work makes none."""
+    """Whether the node is unexpectedly missing or being worked on, which explains its other alerts.
+
+    One cause makes one notification, and planned work makes none.
+    """
     is_missed = node.reading.contact is not Contact.ONLINE and node.health.is_trouble
     return is_missed or node.health.status in AT_WORK
 
 
 def _facts(concern: Alert) -> frozenset[str]:
-    """It is also worse when it becomes urgent, or can no longer be accepted."""
+    """Return the alert's facts, plus one if it is urgent and one if it cannot be accepted.
+
+    A new fact means that it is worse.
+    """
     grades = {"is urgent": concern.is_urgent, "must be solved": not concern.can_accept}
     return concern.facts | {grade for grade, applies in grades.items() if applies}
 
 
 def _alarm(concern: Alert) -> Alarm:
+    """Convert an alert to the `Alarm` record that is stored for it."""
     return Alarm(
         name=concern.name,
         subject=concern.subject,

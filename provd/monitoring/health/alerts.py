@@ -1,4 +1,4 @@
-"""What needs a person, each with one proposed action."""
+"""Alerts, each with one proposed action, and the rules for those about nodes and quorum."""
 
 from collections.abc import Collection, Iterator
 from datetime import timedelta
@@ -19,6 +19,8 @@ REPLACE_DISK = "Replace the failed disk before another one fails."
 
 @frozen(kw_only=True)
 class Action:
+    """The proposed next step for an alert, as a button and as a command."""
+
     label: str
     href: str
     """The page of the dashboard."""
@@ -27,59 +29,70 @@ class Action:
 
     @property
     def in_words(self) -> str:
-        """For a message, which has no button."""
+        """The advice, label and command as text, for a message, which has no button."""
         return f"{self.advice} {self.label.rstrip('…')}: `{self.command}`.".lstrip()
 
 
 @frozen(kw_only=True)
 class Alert:
+    """A problem that needs a person, with one proposed action."""
+
     name: str
-    """Stable, for programs: `offline`, `degraded`."""
+    """A stable name for programs, such as `offline` or `degraded`."""
     message: str
     action: Action
     host: Host | None = None
     report: NodeReport | None = None
     is_urgent: bool = False
     check: Check | None = None
-    """If it comes from one, with its own advice."""
+    """The check that it comes from, if any, which has its own advice."""
     subject: str = field()
-    """Tells concerns of one name apart. It is the name of the host by default."""
+    """What tells alerts of one name apart. It is the name of the host by default."""
     facts: frozenset[str] = frozenset()
     """Stable words for what is wrong, without ages or error texts. A new one means that it is worse."""
     can_accept: bool = False
-    """The owner may decide to live with it."""
+    """Whether the owner may decide to live with it."""
     event: Event | None = Event.CONCERN_BEGAN
-    """Notifies its beginning. None: whoever has noticed it notifies it."""
+    """The event that notifies its beginning, or None if whoever has noticed it notifies it."""
     grace: timedelta = timedelta(minutes=5)
     """It is shown at once, and notified when it has lasted this long."""
     grace_if_worse: timedelta | None = None
-    """None: the same."""
+    """The grace period for getting worse, or None if it is the same as `grace`."""
 
     @subject.default
     def _hostname(self) -> str:
+        """Return the default subject: the name of the host, or an empty text."""
         return self.host.hostname if self.host is not None else ""
 
     @property
     def id(self) -> str:
+        """The ID of the alert: `name:subject`, or only the name if it has no subject."""
         return f"{self.name}:{self.subject}" if self.subject else self.name
 
     @property
     def remedy(self) -> str:
+        """What to do, as text: the advice of its check if that has one, else its action."""
         return self.check.advice if self.check is not None and self.check.advice else self.action.in_words
 
 
 @frozen(kw_only=True)
 class Unseen:
-    """provd cannot tell now whether a concern exists. It is not shown, and neither begins nor ends."""
+    """A finding that provd cannot tell now whether an alert exists.
+
+    The alert is not shown, and neither begins nor ends.
+    """
 
     name: str | None
-    """None: all concerns."""
+    """The name of the alert, or None for all alerts."""
     subject: str | None = None
-    """None: all concerns of this name."""
+    """The subject of the alert, or None for all alerts of this name."""
     fact: str | None = None
-    """Only a concern that was notified with this fact."""
+    """If set, only an alert that was notified with this fact is meant."""
 
     def hides(self, alarm: Alarm) -> bool:
+        """Whether the alarm matches this name, subject and fact, so that it must not count as improved or
+        solved.
+        """
         is_meant = self.name in (None, alarm.name) and self.subject in (None, alarm.subject)
         return is_meant and (self.fact is None or self.fact in alarm.facts)
 
@@ -92,7 +105,9 @@ CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor"
 
 
 def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
-    """`command` follows `provd host`."""
+    """Return an action that opens the host's page at the anchor `part`, or runs `provd host COMMAND
+    HOSTNAME`.
+    """
     return Action(
         label=label,
         href=f"/hosts/{host.id}{part}",
@@ -108,6 +123,10 @@ def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False, 
 
 
 def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_start: bool) -> Action:
+    """Return the action for a node that is not online: check the cluster, rescue its guests, or replace it.
+
+    `may_start` allows the advice to start it.
+    """
     contact = reading.contact
     if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
         return CHECK_CLUSTER
@@ -116,7 +135,7 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         advice = "If no machine will take its place, remove the host instead, with its saved settings."
     elif reading.is_locked_out:
         advice = f"The old system of {name} is locked out of the cluster. Finish its replacement."
-    elif contact is not Contact.OFFLINE or not any(one.is_down for one in reading.guests):
+    elif contact is not Contact.OFFLINE or not any(guest.is_down for guest in reading.guests):
         advice = (
             f"Start {name}, or replace it if it is dead." if may_start else f"Replace {name} if it is dead."
         )
@@ -134,19 +153,27 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
 
 
 def _rescue(host: Host, advice: str) -> Action:
+    """Return the action that rescues the guests of the host."""
     return on_page(host, "Rescue its guests…", "rescue", "#rescue", advice)
 
 
 def with_guests(message: str, reading: Reading) -> str:
-    """A node that is only cut off, or that provd cannot see, may still run its guests."""
+    """Return the message, followed by what has become of the node's guests if it is offline.
+
+    A node that is only cut off, or that provd cannot see, may still run its guests.
+    """
     is_offline = reading.contact is Contact.OFFLINE
     return f"{message} {whereabouts(reading.guests)}".rstrip() if is_offline else message
 
 
 def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
-    """A rescue can lower the votes if only those of one dead node are missing."""
-    away = [one for one in reports if one.reading.contact is not Contact.ONLINE]
-    if len(away) != 1 or any(one.reading.qdevice for one in reports):
+    """Return the action for a cluster without quorum: rescue or replace the one dead node, else check the
+    cluster.
+
+    A rescue can lower the votes if only those of one dead node are missing.
+    """
+    away = [node for node in reports if node.reading.contact is not Contact.ONLINE]
+    if len(away) != 1 or any(node.reading.qdevice for node in reports):
         return CHECK_CLUSTER
     [dead] = away
     if dead.host is None or dead.reading.contact is not Contact.OFFLINE or not dead.health.is_trouble:
@@ -159,47 +186,58 @@ def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
 
 
 def lacks_only_quorum(readings: Collection[Reading]) -> bool:
-    """All nodes count as online, as when corosync has stopped on the only one."""
-    return bool(readings) and all(one.contact is Contact.ONLINE and not one.quorate for one in readings)
+    """Whether all nodes count as online but none has quorum, as when corosync has stopped on the only one."""
+    return bool(readings) and all(node.contact is Contact.ONLINE and not node.quorate for node in readings)
 
 
 def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
-    """The failure of an operation explains more than the absence of its node, so that one is left out."""
-    troubled = [one for one in map(_despite_maintenance, reports) if one.health.is_trouble]
-    # Worse trouble can take the place of this concern.
-    yield from (Unseen(name=Status.UNKNOWN, subject=one.name) for one in reports if one.reading.pools_error)
+    """Yield the alerts for nodes that are missing, degraded or unchecked, for outdated moves, and for a lost
+    quorum.
+
+    A host whose operation has failed is left out, because that failure explains more than its absence.
+    """
+    troubled = [node for node in map(_despite_maintenance, reports) if node.health.is_trouble]
+    # Worse trouble can take the place of this alert.
+    yield from (
+        Unseen(name=Status.UNKNOWN, subject=node.name) for node in reports if node.reading.pools_error
+    )
     for contact in (Contact.SILENT, Contact.UNKNOWN):
-        if len(alike := [one for one in troubled if one.reading.contact is contact]) > 1:
+        if len(alike := [node for node in troubled if node.reading.contact is contact]) > 1:
             yield _of_all(alike)
-            troubled = [one for one in troubled if one not in alike]
+            troubled = [node for node in troubled if node not in alike]
     for report in troubled:
         if report.host is None or report.host.state is not State.FAILED:
             yield _of_node(report)
     yield from _of_outdated_moves(reports)
-    away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
-    readings = [one.reading for one in reports]
-    misses_votes = any(not one.quorate for one in readings) and away & {Status.OFFLINE, Status.MAINTENANCE}
+    away = {node.health.status for node in reports if node.reading.contact is not Contact.ONLINE}
+    readings = [node.reading for node in reports]
+    misses_votes = any(not reading.quorate for reading in readings) and away & {
+        Status.OFFLINE,
+        Status.MAINTENANCE,
+    }
     has_old_list = any(
-        one.contact is Contact.UNKNOWN and not (one.quorate or one.expected) for one in readings
+        reading.contact is Contact.UNKNOWN and not (reading.quorate or reading.expected)
+        for reading in readings
     )
     if misses_votes or has_old_list or lacks_only_quorum(readings):
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
         if has_old_list:
             message = "No node that provd reaches has quorum, so no guest can start on those."
         # The notification of the last missing node says so, unless a maintenance has taken the last vote.
-        is_told = any(one.announced for one in readings) and Status.MAINTENANCE not in away
+        is_told = any(reading.announced for reading in readings) and Status.MAINTENANCE not in away
         event = None if is_told else Event.CONCERN_BEGAN
         action = _way_to_quorum(reports)
         yield Alert(name="quorum", message=message, action=action, is_urgent=True, event=event)
-    elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
+    elif readings and not any(reading.contact is Contact.ONLINE and reading.quorate for reading in readings):
         yield Unseen(name="quorum")
 
 
 def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    """Yield an alert for each online node that has run again since its move to new hardware was prepared."""
     for report in reports:
         if report.host is None or not report.has_outdated_move:
             continue
-        if report.reading.contact is not Contact.ONLINE:  # Its absence is the concern then.
+        if report.reading.contact is not Contact.ONLINE:  # Its absence is the alert then.
             yield Unseen(name="outdated_move", subject=report.name)
             continue
         action = on_page(report.host, "Go back to the old disk", "move")
@@ -212,18 +250,26 @@ def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
 
 
 def _despite_maintenance(report: NodeReport) -> NodeReport:
-    """A maintenance explains that a node is off, but no trouble with its pools."""
+    """Return the report of an online node in maintenance with the health that it would have without it. Other
+    reports stay as they are.
+
+    A maintenance explains that a node is off, but no trouble with its pools.
+    """
     if report.health.status is Status.MAINTENANCE and report.reading.contact is Contact.ONLINE:
         return evolve(report, health=health_of(NodeState(name=report.name, reading=report.reading)))
     return report
 
 
 def outdated(reason: str) -> Alert:
+    """Return the urgent alert that provd cannot save what it observes about the nodes."""
     message = f"provd still watches the nodes, but cannot save what it sees: {reason}."
     return Alert(name="outdated", message=message, action=CHECK_PROVD, is_urgent=True)
 
 
 def _of_node(report: NodeReport) -> Alert:
+    """Return the alert for one node that is not online, is degraded or cannot be checked, with the fitting
+    action.
+    """
     host, reading, status = report.host, report.reading, report.health.status
     if reading.contact is not Contact.ONLINE:
         action = way_back(host, reading, was_rescued=report.was_rescued, warning=report.warning)
@@ -249,9 +295,13 @@ def _of_node(report: NodeReport) -> Alert:
 
 
 def _of_all(reports: Collection[NodeReport]) -> Alert:
-    """The node that was saved last has the newest configuration of the cluster."""
-    first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
-    warning = " ".join(one.warning for one in reports if one.warning)
+    """Return a single alert for several nodes that all do not respond, or all cannot be checked.
+
+    Its action is for the node with the latest configuration backup, which has the newest configuration of the
+    cluster.
+    """
+    first = max(reports, key=lambda node: node.saved_at.timestamp() if node.saved_at else 0)
+    warning = " ".join(node.warning for node in reports if node.warning)
     action = way_back(first.host, first.reading, warning=warning)
     if first.reading.contact is Contact.UNKNOWN:
         message = f"provd cannot check the nodes: {first.reading.refusal}."

@@ -1,4 +1,6 @@
-"""A clock that the cluster contradicts holds back installations and scheduled updates."""
+"""The alert for a clock that differs from the cluster's, which holds back installations and scheduled
+updates.
+"""
 
 from collections.abc import Iterator
 
@@ -7,6 +9,9 @@ from provd.monitoring.health.alerts import CHECK_PROVD, Alert, Finding, Unseen
 
 
 def of_clock(check: Check, *, is_compared: bool) -> Iterator[Finding]:
+    """Yield an alert if the clock check is blocked, or `Unseen` if the clock was not compared with the
+    cluster.
+    """
     if not is_compared:
         yield Unseen(name="clock")
     elif check.result is Result.BLOCKED:

@@ -1,4 +1,4 @@
-"""Collects the concerns, so that an error in one rule silences no other."""
+"""Collects the alerts, so that an error in one rule silences no other."""
 
 from collections.abc import Callable, Iterable, Sequence
 from datetime import timedelta
@@ -11,7 +11,7 @@ from provd.system.installation import log_command
 
 TASK = "the search for problems"
 LOG_EVERY = timedelta(minutes=5)
-"""An open page searches every few seconds."""
+"""How often a failing rule is logged. An open page searches every few seconds."""
 
 INCOMPLETE = Alert(
     name="search",
@@ -20,18 +20,21 @@ INCOMPLETE = Alert(
 )
 
 Rule = Callable[[Sequence[Finding]], Iterable[Finding]]
-"""It gets the findings of the rules before it."""
+"""A function that produces findings. It gets those of the rules before it."""
 
 
 def search(fleet: Fleet, *rules: Rule) -> list[Finding]:
-    """While a rule fails, nothing counts as solved."""
-    found: list[Finding] = []
+    """Run the rules in order and return all their findings.
+
+    If one fails, the others still run, an alert says so, and nothing counts as solved.
+    """
+    findings: list[Finding] = []
     has_failed = False
     for rule in rules:
         try:
-            found.extend(rule(tuple(found)))
+            findings.extend(rule(tuple(findings)))
         except* Exception as group:
             has_failed, last = True, fleet.failed_tasks.get(TASK)
             if last is None or abs(now() - last[0]) >= LOG_EVERY:
                 report_failure(fleet, TASK, group)
-    return [*found, INCOMPLETE, Unseen(name=None)] if has_failed else found
+    return [*findings, INCOMPLETE, Unseen(name=None)] if has_failed else findings

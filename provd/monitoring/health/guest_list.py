@@ -16,22 +16,27 @@ from provd.store.database import now
 from provd.store.host_changes import Fleet
 
 EVERY = 10.0
-"""Seconds. The nodes publish the state of their guests this often."""
+"""Seconds between two reads. The nodes publish the state of their guests this often."""
 READ_SECONDS = 20.0
 CURRENT_FOR = timedelta(seconds=monitor.EVERY + monitor.SURVEY_SECONDS)
 
 
 @frozen
 class Listing:
+    """The guests of the cluster at one time."""
+
     at: datetime
     guests: tuple[Guest, ...]
 
     def is_current(self, at: datetime) -> bool:
+        """Whether the list is still recent enough to count as current at this time."""
         return abs(at - self.at) <= CURRENT_FOR
 
 
 @define(eq=False)
 class GuestList:
+    """Reads the list of guests on demand, between the surveys of the cluster."""
+
     fleet: Fleet
     connection: ClusterConnection
     monitor: ClusterMonitor
@@ -40,19 +45,20 @@ class GuestList:
 
     @property
     def latest(self) -> Listing | None:
-        """Its own, or that of the last survey."""
-        found = [self._read] if self._read is not None and self.monitor.can_check else []
+        """The most recent list of guests, from its own read or the last survey, or None if there is none."""
+        listings = [self._read] if self._read is not None and self.monitor.can_check else []
         survey = self.monitor.last.survey if self.monitor.last is not None else None
         if survey is not None and survey.guests is not None:
-            found.append(Listing(survey.at, survey.guests))
+            listings.append(Listing(survey.at, survey.guests))
         at = now()
-        return min(found, key=lambda one: abs(at - one.at), default=None)
+        return min(listings, key=lambda listing: abs(at - listing.at), default=None)
 
     def want(self) -> None:
         """Ask for a new list, without waiting for it."""
         self._wanted.set()
 
     async def serve(self) -> None:
+        """Read the list of guests on request, at most every `EVERY` seconds, until cancelled."""
         while True:
             await self._wanted.wait()
             self._wanted = trio.Event()
@@ -60,7 +66,11 @@ class GuestList:
             await trio.sleep(EVERY)
 
     async def read(self) -> None:
-        """After a failure, the last list stays and grows old. The watch of the nodes reports the cause."""
+        """Read the list of guests if the cluster has quorum, and refresh open pages if it has changed or was
+        old.
+
+        After a failure, the last list stays and grows old. The watch of the nodes reports the cause.
+        """
         if not self.monitor.can_check:
             return
         with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):

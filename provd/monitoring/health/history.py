@@ -1,4 +1,4 @@
-"""Joins the looks at the nodes to spans of time, for the timeline."""
+"""Joins the observations of the nodes into spans of time, for the timeline."""
 
 from collections.abc import Mapping
 from contextlib import suppress
@@ -14,12 +14,17 @@ from provd.store.monitoring import node_history
 from provd.store.monitoring.node_history import Presence, Span
 
 LONGEST_PAUSE = timedelta(minutes=3)
-"""Of a longer time between two looks, provd knows nothing."""
+"""The longest gap between two observations that a span bridges. Of a longer one, provd knows nothing."""
 SAVE_EVERY = timedelta(minutes=15)
-"""Each write is an fsync. After a restart, the time that was not saved counts as not watched."""
+"""How often the spans are saved, since each write is an fsync.
+
+After a restart, unsaved time counts as not watched.
+"""
 
 
 class NodeHistory:
+    """Records for which spans of time each node was online, away or down."""
+
     def __init__(self, store: Store) -> None:
         self._store = store
         self._open: dict[str, Span] = {}
@@ -28,16 +33,22 @@ class NodeHistory:
         self._saved_at: datetime | None = None
 
     def is_watching(self, at: datetime) -> bool:
-        """Otherwise the stored health of the nodes is old, as after a start of provd."""
+        """Whether the nodes were observed shortly before `at`.
+
+        Otherwise their stored health is old, as after a start of provd.
+        """
         return self._looked_at is not None and timedelta() <= at - self._looked_at <= LONGEST_PAUSE
 
     def after(self, start: datetime) -> list[Span]:
-        """The oldest comes first."""
-        saved = {(one.name, one.since): one for one in self._store.read_cached(node_history.after, start)}
-        found = (one for one in (saved | self._unsaved).values() if one.until > start)
-        return sorted(found, key=lambda one: one.since)
+        """Return the saved and unsaved spans that end after `start`, the oldest first."""
+        saved = {(span.name, span.since): span for span in self._store.read_cached(node_history.after, start)}
+        spans = (span for span in (saved | self._unsaved).values() if span.until > start)
+        return sorted(spans, key=lambda span: span.since)
 
     def note(self, readings: Mapping[str, Reading], at: datetime) -> None:
+        """Record an observation in memory: extend each node's open span, and begin a new one if its presence
+        has changed.
+        """
         at = at.replace(microsecond=at.microsecond // 1000 * 1000)  # The database keeps milliseconds.
         before = self._open if self.is_watching(at) else {}
         self._open, self._looked_at = {}, at
@@ -52,16 +63,23 @@ class NodeHistory:
             self._open[name] = span
 
     async def save_if_due(self, at: datetime) -> None:
-        """What cannot be written stays in memory until the next time."""
+        """Save the unsaved spans if a new one has begun or `SAVE_EVERY` has passed.
+
+        What cannot be written stays in memory until the next time.
+        """
         if not self._unsaved or (self._saved_at is not None and abs(at - self._saved_at) < SAVE_EVERY):
             return
         spans, self._saved_at = list(self._unsaved.values()), at
         with suppress(StoreError):
             await self._store.write(partial(node_history.put, spans=spans))
-            self._unsaved = {key: one for key, one in self._unsaved.items() if one not in spans}
+            self._unsaved = {key: span for key, span in self._unsaved.items() if span not in spans}
 
 
 def _presence(reading: Reading) -> Presence | None:
+    """Classify a reading for the timeline: online, away as planned, silent or an outage.
+
+    Return None for an unknown or unlisted node.
+    """
     if reading.contact is Contact.ONLINE:
         return Presence.ONLINE
     if reading.expected:

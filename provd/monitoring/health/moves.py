@@ -16,15 +16,24 @@ Waiting = Mapping[str, tuple[HostId, Move]]
 
 
 def thought_off(db: Db) -> Waiting:
-    """Read this before the poll, whose answer can otherwise be from before the shutdown."""
+    """Return the hosts that should be off because their move waits for new hardware, as ID and move by host
+    name.
+
+    Read this before the poll, whose answer can otherwise be from before the shutdown.
+    """
     return {
-        hosts.get(db, one).hostname: (one, move)
-        for one in unfinished_steps.hosts(db)
-        if (move := moves.of(db, one)) and not move.has_run_again and maintenance.waits_for_hardware(db, one)
+        hosts.get(db, host_id).hostname: (host_id, move)
+        for host_id in unfinished_steps.hosts(db)
+        if (move := moves.of(db, host_id))
+        and not move.has_run_again
+        and maintenance.waits_for_hardware(db, host_id)
     }
 
 
 def running_again(waiting: Waiting, found: Poll) -> Iterator[NewActivity]:
+    """Yield a warning for each waiting host that the poll has found running, which makes its prepared move
+    outdated.
+    """
     for name, (host_id, move) in waiting.items():
         if found.contact(name) in (Contact.ONLINE, Contact.CUT_OFF):
             yield NewActivity(

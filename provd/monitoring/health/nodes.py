@@ -28,37 +28,45 @@ _FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
 
 @frozen(kw_only=True)
 class NodeReport:
+    """What provd knows about one node: its last reading, its health, its updates and its configuration
+    backup.
+    """
+
     name: str
     host: Host | None
-    """None: the node is not a host of provd."""
+    """The registered host, or None if the node is not a host of provd."""
     reading: Reading
     health: Health
     pending_updates: int | None = None
-    """None: unknown."""
+    """The number of pending updates, or None if it is unknown."""
     updates: UpdateReport | None = None
     ended_support: Support | None = None
     needs_restart: bool = False
-    """Now, or after those updates."""
+    """Whether it needs a reboot, now or after the pending updates."""
     pinned_kernel: str | None = None
-    """Only if it holds a newer one back."""
+    """The pinned kernel, only if it holds a newer one back."""
     saved_at: datetime | None = None
-    """When its saved settings were last known to be current."""
+    """When its configuration backup was last known to be current."""
     has_outdated_move: bool = False
     was_rescued: bool = False
-    """Since it went offline, a rescue has brought up each guest for which it had a target."""
+    """Whether, since it went offline, a rescue has brought up each guest for which it had a target."""
     warning: str = ""
     """Why it must not be started now, and what to do first."""
 
 
 def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:
-    """Without the nodes that have left the cluster for good."""
+    """Combine each reading with the node's operation and maintenance into its state, and return that with its
+    host, by name.
+
+    Nodes that have left the cluster for good are left out.
+    """
     if not readings:
         return {}
     by_name = {host.hostname: host for host in hosts.everyone(db) if host.hostname in readings}
-    active, away = {one.host_id: one for one in operations.active(db)}, Away.read(db)
+    active, away = {operation.host_id: operation for operation in operations.active(db)}, Away.read(db)
     changing = {name.lower() for name in away.changing}
-    emptied = away.emptied_by_operator([name for name, one in readings.items() if one.ha_maintenance])
-    found = {}
+    emptied = away.emptied_by_operator([name for name, reading in readings.items() if reading.ha_maintenance])
+    by_node = {}
     for name, reading in readings.items():
         host = by_name.get(name)
         if reading.contact is Contact.UNLISTED and (host is None or _was_erased(db, host)):
@@ -83,33 +91,41 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
             in_maintenance=name in emptied and not is_missed,
             is_moving=name in emptied and host is not None and maintenance.waits_for_hardware(db, host.id),
         )
-        found[name] = state, host
-    return found
+        by_node[name] = state, host
+    return by_node
 
 
 def _has_outdated_move(db: Db, host: Host) -> bool:
+    """Whether the host waits for new hardware, but has run again since its move was prepared."""
     move = moves.of(db, host.id)
     return move is not None and move.has_run_again and maintenance.waits_for_hardware(db, host.id)
 
 
 def _was_erased(db: Db, host: Host) -> bool:
+    """Whether the host is only registered, and its last operation was a wipe."""
     return host.state is State.REGISTERED and operations.last_kind(db, host.id) is Kind.WIPE
 
 
 def reports(db: Db, unsaved: Mapping[str, Reading] | None = None) -> Mapping[str, NodeReport]:
-    """By name. Cheap enough for each change of the database."""
-    found = states(db, node_readings.everyone(db) if unsaved is None else unsaved)
-    return {name: _report(db, state, host) for name, (state, host) in found.items()}
+    """Return the report of each node by name, from the `unsaved` readings or else the stored ones.
+
+    It is cheap enough for each change of the database.
+    """
+    by_node = states(db, node_readings.everyone(db) if unsaved is None else unsaved)
+    return {name: _report(db, state, host) for name, (state, host) in by_node.items()}
 
 
 def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
+    """Build the report of one node: its health and, for a registered host, its updates, configuration backup,
+    move and rescue.
+    """
     name, health = state.name, health_of(state)
     ended = ended_support(state.reading.release, now())
     if host is None:
         return NodeReport(name=name, host=None, reading=state.reading, health=health, ended_support=ended)
     last = updates.report_of(db, host.id)
     pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
-    readable = [at for at, one in config_backup.dated_history(db, host.id) if not one.damaged]
+    readable = [at for at, backup in config_backup.dated_history(db, host.id) if not backup.damaged]
     return NodeReport(
         name=name,
         host=host,
@@ -127,8 +143,11 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
 
 
 def _was_rescued(db: Db, host: Host, away_since: datetime | None) -> bool:
+    """Whether the host's last operation is a rescue that ended after `away_since` and brought up each guest
+    that had a target.
+    """
     if away_since is None or operations.last_kind(db, host.id) is not Kind.GUESTS:
         return False
     [last] = operations.latest(db, 1, host_id=host.id)
-    planned = {one.stage for one in guest_progress.of(db, last.id) if one.node}
+    planned = {guest.stage for guest in guest_progress.of(db, last.id) if guest.node}
     return last.finished_at is not None and last.finished_at >= away_since and planned == {GuestStage.DONE}

@@ -1,4 +1,4 @@
-"""Makes a concern of each overdue duty."""
+"""Raises alerts for overdue background jobs, and for operations and maintenances that last too long."""
 
 from collections.abc import Collection, Iterator, Mapping
 from datetime import datetime, timedelta
@@ -16,55 +16,63 @@ from provd.monitoring.health.nodes import NodeReport
 from provd.system.installation import log_command
 
 COMMON_CAUSES = ("threads", "database")
-"""These concerns stop nearly all other duties."""
+"""The alerts whose cause stops nearly all other background jobs."""
 LONGEST_OPERATION = timedelta(days=2)
 LONG_COVERED = timedelta(days=1)
-"""If work has been late for so long without an alarm, another concern has named the cause."""
+"""If a job has been late for so long without a notification, another alert has named the cause."""
 
 
 def of_background_jobs(
     standings: Collection[JobStatus], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
-    """Only a success ends such a concern. `others` may already name the cause."""
-    known = {key for one in others if isinstance(one, Alert) for key in _explained_by(one)}
-    known |= {(one.job.name, one.subject) for one in standings if one.verdict is Verdict.OVERDUE}
+    """Yield an alert for each overdue background job, unless one of the `others` or another job already names
+    the cause.
+
+    Other jobs that are not on time yield `Unseen`, because only a success ends such an alert.
+    """
+    known = {key for finding in others if isinstance(finding, Alert) for key in _explained_by(finding)}
+    known |= {(status.job.name, status.subject) for status in standings if status.verdict is Verdict.OVERDUE}
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
-    behind = [one for one in standings if one.verdict is not Verdict.ON_TIME]
-    for one in sorted(behind, key=lambda one: one.record.late_since or one.record.gap_since):
-        job, error = one.job, (one.subject, one.record.error)
+    behind = [status for status in standings if status.verdict is not Verdict.ON_TIME]
+    for status in sorted(behind, key=lambda status: status.record.late_since or status.record.gap_since):
+        job, error = status.job, (status.subject, status.record.error)
         causes = job.covered_by if job.is_vital else (*job.covered_by, *COMMON_CAUSES)
         is_covered = any(
-            (name.format(subject=one.subject), subject) in known
+            (name.format(subject=status.subject), subject) in known
             for name in causes
-            for subject in ("", one.subject)
+            for subject in ("", status.subject)
         )
-        # A node that refuses SSH fails several duties alike. Programs may wait for an event of its own.
+        # A node that refuses SSH fails several jobs alike. Programs may wait for an event of its own.
         is_repeated = job.of_nodes and error in errors and job.event is Event.CONCERN_BEGAN
-        if one.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
-            yield Unseen(name=job.name, subject=one.subject)
+        if status.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
+            yield Unseen(name=job.name, subject=status.subject)
             continue
-        if one.record.error:
+        if status.record.error:
             errors.add(error)
-        yield _alert(one, by_name)
+        yield _alert(status, by_name)
 
 
 def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Finding]:
-    """An operation excuses the duties of its node, so it must not last for ever in silence."""
-    for one in active:
-        if one.paused:
-            yield Unseen(name="stalled", subject=one.hostname)
-        elif one.hostname in nodes and at - one.started_at >= LONGEST_OPERATION:
-            # Without a host, because concerns of a busy host are not notified.
+    """Yield an alert for each operation on one of `nodes` that has run for `LONGEST_OPERATION`, and `Unseen`
+    for paused ones.
+
+    An operation defers the background jobs of its node, so it must not last for ever in silence.
+    """
+    for operation in active:
+        if operation.paused:
+            yield Unseen(name="stalled", subject=operation.hostname)
+        elif operation.hostname in nodes and at - operation.started_at >= LONGEST_OPERATION:
+            # Without a host, because alerts of a busy host are not notified.
             yield Alert(
                 name="stalled",
-                subject=one.hostname,
-                message=f"Operation {one.id} has been running since {one.started_at:%Y-%m-%d}. "
-                f"provd neither saves nor checks {one.hostname} meanwhile.",
+                subject=operation.hostname,
+                message=f"Operation {operation.id} has been running since {operation.started_at:%Y-%m-%d}. "
+                f"provd neither saves nor checks {operation.hostname} meanwhile.",
                 action=Action(
                     label="Open the operation",
-                    href=f"/ops/{one.id}",
-                    command=f"provd operation show {one.id}",
+                    href=f"/ops/{operation.id}",
+                    command=f"provd operation show {operation.id}",
                     advice="Give it what it waits for, or cancel it.",
                 ),
                 grace=timedelta(hours=1),
@@ -72,36 +80,51 @@ def of_operations(active: Collection[Operation], nodes: Collection[str], at: dat
 
 
 def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Alert]:
-    """Nothing else reports a node that dies in a maintenance, or that the owner forgets there."""
-    for one in reports:
-        since = one.reading.away_since
-        if one.health.status is Status.MAINTENANCE and since is not None and at - since >= LONGEST_OPERATION:
+    """Yield an alert for each node in maintenance that has not been online for `LONGEST_OPERATION`.
+
+    Nothing else reports a node that dies in a maintenance, or that the owner forgets there.
+    """
+    for node in reports:
+        since = node.reading.away_since
+        if node.health.status is Status.MAINTENANCE and since is not None and at - since >= LONGEST_OPERATION:
             yield Alert(
                 name="long_maintenance",
-                subject=one.name,
-                message=f"{one.name} is in maintenance, and has not been online since {since:%Y-%m-%d}. "
+                subject=node.name,
+                message=f"{node.name} is in maintenance, and has not been online since {since:%Y-%m-%d}. "
                 "provd neither saves nor checks it meanwhile.",
                 action=evolve(CHECK_CLUSTER, advice="Start it, or accept this if it is a spare."),
-                host=one.host,
+                host=node.host,
                 can_accept=True,
                 grace=timedelta(hours=1),
             )
 
 
-def _explained_by(concern: Alert) -> list[tuple[str, str]]:
-    """Pairs of an entry of `covered_by` and a subject. A concern about several nodes has them as facts."""
-    if concern.name in COMMON_CAUSES and concern.check is not None and not concern.check.blocks:
+def _explained_by(alert: Alert) -> list[tuple[str, str]]:
+    """Return the causes that this alert accounts for, as pairs of an entry of a job's `covered_by` and a
+    subject.
+
+    An alert about several nodes has them as facts.
+    """
+    if alert.name in COMMON_CAUSES and alert.check is not None and not alert.check.blocks:
         return []  # A database that was deleted and written again stops nothing.
-    ids = [concern.id, *(f"{concern.name}:{one}" for one in concern.facts)]
-    return [*((one, "") for one in ids), *((concern.name, one) for one in (concern.subject, *concern.facts))]
+    ids = [alert.id, *(f"{alert.name}:{fact}" for fact in alert.facts)]
+    return [
+        *((key, "") for key in ids),
+        *((alert.name, subject) for subject in (alert.subject, *alert.facts)),
+    ]
 
 
 def vital_check(standing: JobStatus) -> Check:
+    """Return the blocked check for a vital background job that is overdue."""
     return blocked(standing.job.name, standing.gap, advice=_advice(standing.job))
 
 
-def _alert(standing: JobStatus, hosts: Mapping[str, Host]) -> Alert:
-    job, subject = standing.job, standing.subject
+def _alert(status: JobStatus, hosts: Mapping[str, Host]) -> Alert:
+    """Return the alert for an overdue background job.
+
+    If it has long been late, the grace period lasts until after its next attempt.
+    """
+    job, subject = status.job, status.subject
     host = hosts.get(subject) if job.of_nodes else None
     page = f"/hosts/{host.id}" if host is not None else "/cluster"
     action = Action(
@@ -110,23 +133,24 @@ def _alert(standing: JobStatus, hosts: Mapping[str, Host]) -> Alert:
         command=job.command.format(subject=subject),
         advice=_advice(job, subject),
     )
-    concern = Alert(
+    alert = Alert(
         name=job.name,
         subject=subject,
-        message=standing.gap,
+        message=status.gap,
         action=action,
         host=host,
         is_urgent=job.is_vital,
-        check=vital_check(standing) if job.is_vital else None,
+        check=vital_check(status) if job.is_vital else None,
         can_accept=job.can_accept,
         event=job.event,
     )
-    late_since, tried_at = standing.record.late_since, standing.record.tried_at
+    late_since, tried_at = status.record.late_since, status.record.tried_at
     if late_since is not None and tried_at is not None and tried_at - late_since >= LONG_COVERED:
-        # That concern has ended, or a short outage hides it. The next attempt decides.
-        return evolve(concern, grace=concern.grace + job.retry + job.deadline)
-    return concern
+        # The alert that covered it has ended, or a short outage hides it. The next attempt decides.
+        return evolve(alert, grace=alert.grace + job.retry + job.deadline)
+    return alert
 
 
 def _advice(job: BackgroundJob, subject: str = "") -> str:
+    """Return the job's advice with the subject and the command for the log filled in."""
     return job.advice.format(subject=subject, log=log_command())

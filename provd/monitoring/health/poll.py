@@ -19,54 +19,73 @@ FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
 
 @frozen(kw_only=True)
 class Answer:
+    """What one node says about the cluster."""
+
     name: str
     status: ClusterStatus
     ha_maintenance: frozenset[str] | None = None
-    """None: it did not say, or was not asked."""
+    """The nodes in HA maintenance, or None if it did not say or was not asked."""
 
     @property
     def online(self) -> frozenset[str]:
+        """The lowercase names of the nodes that this node reports as online."""
         return frozenset(node.name.lower() for node in self.status.nodes if node.online)
 
 
 @frozen(kw_only=True)
 class Poll:
-    """By the names of the nodes, in lower case."""
+    """The result of asking the nodes which of them are online. The names of nodes are in lower case."""
 
     answers: dict[str, Answer] = Factory(dict)
     running: set[str] = Factory(set)
-    """These have shown their certificate."""
+    """The nodes that have shown their certificate."""
     refusals: dict[str, str] = Factory(dict)
     """Why provd has no answer from a machine that listens at the address of a node."""
     renewed: list[KnownNode] = Factory(list)
-    """Those that serve another certificate than the pinned one."""
+    """The nodes that serve another certificate than the pinned one."""
 
     def refusal(self, name: str) -> str:
-        """Why the contact of a node is unknown."""
+        """Return why provd cannot tell whether the node is online."""
         if self.answers:
             return self.refusals.get(name, "there is no answer, and no node with quorum to ask")
         return next(iter(self.refusals.values()), "")
 
     @property
     def best(self) -> Answer | None:
-        """That of the majority, else of the largest part of the cluster. An old list comes last."""
+        """The most trustworthy answer: that of the majority, else of the largest part of the cluster.
+
+        An old list comes last. It is None if no node answered.
+        """
 
         def rank(answer: Answer) -> tuple[bool, bool, int]:
+            """Return the sort key of an answer: its quorum, whether its list is confirmed, and how many nodes
+            are.
+            """
             online = self._confirmed(answer)
             return answer.status.quorate, online == answer.online, len(online)
 
         return max(self.answers.values(), key=rank, default=None)
 
     def _confirmed(self, answer: Answer) -> frozenset[str]:
-        """Of the nodes that it calls online. Without quorum, its list can be old: see `Cluster.is_frozen`."""
+        """Return those nodes that the answer calls online and that can be trusted to be: with quorum, all of
+        them.
+
+        Without quorum, its list can be old (see `Cluster.is_frozen`), so only running nodes that do not
+        contradict it count.
+        """
         if answer.status.quorate:
             return answer.online
         running = answer.online & self.running
-        confirmed = frozenset(one for one in running if answer.name in self.answers.get(one, answer).online)
+        confirmed = frozenset(
+            node for node in running if answer.name in self.answers.get(node, answer).online
+        )
         is_alone_with_old_list = confirmed == {answer.name} and confirmed != answer.online
         return frozenset() if is_alone_with_old_list else confirmed
 
     def contact(self, name: str) -> Contact:
+        """Return what the poll says about the node: online, cut off, offline, unlisted or unknown, or silent
+        if no node responded at all.
+        """
         if (best := self.best) is None:
             return Contact.UNKNOWN if self.refusals else Contact.SILENT
         if name in self._confirmed(best):
@@ -79,52 +98,61 @@ class Poll:
 
 
 async def poll(connection: ClusterConnection, before: ClusterStatus | None = None) -> Poll:
-    """One node is enough while it has quorum and sees all others.
+    """Ask the nodes which of them are online. One is enough while it has quorum and sees all others;
+    otherwise all are asked.
 
     If it also says the same as `before`, it is asked neither for certificates nor for HA maintenance.
     """
-    found, members = Poll(), connection.remembered()
+    result, nodes = Poll(), connection.remembered()
 
     async def ask(avoid: Collection[str], before: ClusterStatus | None = None) -> None:
+        """Record the cluster status from any node not in `avoid`, and the HA maintenance unless the status is
+        like `before`.
+        """
         reached = await connection.reach(avoid=avoid, before=before)
-        member, status, name = reached.member, reached.status, reached.member.node_name.lower()
+        api, status, name = reached.member, reached.status, reached.member.node_name.lower()
         if status.name is None:
-            raise ClusterFailed(f"{member.node_name} is not in a cluster")
-        found.running.add(name)
-        found.answers[name] = Answer(name=name, status=status)
+            raise ClusterFailed(f"{api.node_name} is not in a cluster")
+        result.running.add(name)
+        result.answers[name] = Answer(name=name, status=status)
         if status.is_like(before):
             return
         with suppress(ClusterFailed):
-            closed = frozenset(one.lower() for one in await read_ha_maintenance(member))
-            found.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
+            closed = frozenset(node.lower() for node in await read_ha_maintenance(api))
+            result.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
 
     async def ask_only(member: KnownNode) -> None:
+        """Check the certificate of this node and ask it for the cluster status.
+
+        Record why if it listens but gives no answer.
+        """
         name = member.name.lower()
         try:
             await check_certificate(member.address, connection.section.api_port, member.fingerprint)
         except CertificateChanged as exc:
-            found.refusals[name] = str(exc)
-            found.renewed.append(member)
+            result.refusals[name] = str(exc)
+            result.renewed.append(member)
             return
         except ClusterFailed:
             return
-        found.running.add(name)
-        found.refusals[name] = f"{member.name} did not respond within {ALL_SECONDS:.0f} s"
+        result.running.add(name)
+        result.refusals[name] = f"{member.name} did not respond within {ALL_SECONDS:.0f} s"
         try:
-            await ask([one.name for one in members if one is not member])
+            await ask([other.name for other in nodes if other is not member])
         except ClusterFailed as exc:
-            found.refusals[name] = str(exc)
+            result.refusals[name] = str(exc)
 
     with trio.move_on_after(FIRST_SECONDS), suppress(ClusterFailed):
-        await ask((), before if before is not None and _is_whole(before) else None)
-    first = found.best
-    if first is None or not _is_whole(first.status):
+        await ask((), before if before is not None and _is_fully_online(before) else None)
+    first = result.best
+    if first is None or not _is_fully_online(first.status):
         with trio.move_on_after(ALL_SECONDS):
             async with trio.open_nursery() as nursery:
-                for member in (one for one in members if one.name.lower() not in found.running):
-                    nursery.start_soon(ask_only, member)
-    return found
+                for node in (node for node in nodes if node.name.lower() not in result.running):
+                    nursery.start_soon(ask_only, node)
+    return result
 
 
-def _is_whole(status: ClusterStatus) -> bool:
+def _is_fully_online(status: ClusterStatus) -> bool:
+    """Whether the cluster has quorum and all its nodes are online."""
     return status.quorate and all(node.online for node in status.nodes)

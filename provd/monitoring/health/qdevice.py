@@ -15,15 +15,21 @@ from provd.monitoring.health.nodes import NodeReport
 from provd.system.ssh import Completed
 
 GRACE, GRACE_AT_WORK = timedelta(minutes=12), timedelta(hours=1)
-"""It takes two readings, because the server may restart. As a guest, it can be off with its node."""
+"""The grace periods of the alert, normally and during work on a node.
+
+It takes two readings, because the QDevice's server may restart. As a guest, it can be off with its node.
+"""
 
 
 def parse_qdevice(done: Completed) -> QDevice | None:
-    """From what qdevice.sh prints. None: the cluster has none."""
-    found = named_facts(done)
-    if not (votes := "".join(found["qdevice_votes"])):
+    """Parse the output of qdevice.sh into the QDevice's vote for this node.
+
+    Return None if the cluster has no QDevice.
+    """
+    facts = named_facts(done)
+    if not (votes := "".join(facts["qdevice_votes"])):
         return None
-    match "".join(found["qdevice_flags"]).split(","):
+    match "".join(facts["qdevice_flags"]).split(","):
         case [""]:
             vote = Vote.UNKNOWN
         case ["A", "V", *_]:
@@ -32,19 +38,22 @@ def parse_qdevice(done: Completed) -> QDevice | None:
             vote = Vote.WITHHELD
         case _:
             vote = Vote.STOPPED
-    server = one_line("".join(found["qdevice_server"]))
+    server = one_line("".join(facts["qdevice_server"]))
     return QDevice(vote=vote, votes=int(votes) if votes.isdecimal() else 1, server=server)
 
 
 def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterator[Finding]:
-    """The survey stands in if provd cannot read any node over SSH."""
-    idle = {one.name: one.reading for one in reports if one.health.status not in AT_WORK}
-    online = {name: one for name, one in idle.items() if one.contact is Contact.ONLINE}
-    seen = {name: one for name, one in online.items() if one.pools_at and not one.pools_error}
+    """Yield an alert if online nodes lack the vote of the QDevice, or `Unseen` if provd cannot tell.
+
+    The survey stands in if provd cannot read any node over SSH.
+    """
+    idle = {node.name: node.reading for node in reports if node.health.status not in AT_WORK}
+    online = {name: reading for name, reading in idle.items() if reading.contact is Contact.ONLINE}
+    seen = {name: reading for name, reading in online.items() if reading.pools_at and not reading.pools_error}
     lost, cluster = lost_votes(seen), survey.cluster if survey is not None else None
     if not seen and cluster is not None and not cluster.qdevice_online:
         lost = dict.fromkeys(online, QDevice(vote=Vote.WITHHELD))
-    votes = {one.reading.qdevice.vote for one in reports if one.reading.qdevice is not None}
+    votes = {node.reading.qdevice.vote for node in reports if node.reading.qdevice is not None}
     is_connected = cluster is not None and cluster.qdevice_votes > 0 and cluster.qdevice_online
     if lost:
         check = missing_vote(lost)
@@ -54,7 +63,7 @@ def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterat
             message=check.message,
             action=evolve(CHECK_CLUSTER, advice=check.advice),
             # A node that comes back to a dead QDevice makes nothing worse.
-            facts=frozenset(one.name for one in reports if is_everywhere or one.name in lost),
+            facts=frozenset(node.name for node in reports if is_everywhere or node.name in lost),
             can_accept=True,
             grace=GRACE if len(idle) == len(reports) else GRACE_AT_WORK,
         )

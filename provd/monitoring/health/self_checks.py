@@ -1,4 +1,4 @@
-"""The duties by which provd finds out whether it can still work."""
+"""The background jobs by which provd finds out whether it can still work."""
 
 from datetime import timedelta
 from functools import partial
@@ -30,15 +30,20 @@ TASKS = BackgroundJob(
 
 
 def add_background_jobs(fleet: Fleet) -> None:
+    """Register the jobs that check for a free worker thread and for failing background tasks."""
     fleet.background_jobs.add(ScheduledJob(THREADS, _use_thread))
     fleet.background_jobs.add(ScheduledJob(TASKS, partial(_failing_tasks, fleet)))
 
 
 async def _use_thread(_: str) -> None:
+    """Run an empty function in a worker thread, to prove that one is free."""
     await trio.to_thread.run_sync(lambda: None)
 
 
 async def _failing_tasks(fleet: Fleet, _: str) -> str:
-    """This covers the servers and the other tasks that wait for events, and so have no regular success."""
+    """Return the recent errors of background tasks as one text, which is empty if there are none.
+
+    This covers the servers and the other tasks that wait for events, and so have no regular success.
+    """
     failed = fleet.failed_tasks.items()
     return "; ".join(f"{what}: {why}" for what, (at, why) in failed if abs(now() - at) < TASKS.every)

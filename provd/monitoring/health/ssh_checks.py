@@ -51,6 +51,8 @@ Update = Callable[[Reading], Reading]
 
 @define(eq=False)
 class NodeVisits:
+    """The background jobs that read the pools, the QDevice vote and the boot disks of each node over SSH."""
+
     fleet: Fleet
     admin: ClusterAdmin
     readings: Callable[[], Mapping[str, Reading]]
@@ -58,7 +60,7 @@ class NodeVisits:
     """Changes the reading of a node."""
     on_new_votes: Callable[[], None]
     _outdated: set[str] = field(init=False, factory=set)
-    """The vote of another node has changed since these were read, so theirs has probably changed too."""
+    """The nodes to read again: the vote of another node has changed, so theirs has probably changed too."""
 
     def __attrs_post_init__(self) -> None:
         add, deferral = self.fleet.background_jobs.add, partial(node_deferral, self.fleet.store)
@@ -67,17 +69,22 @@ class NodeVisits:
                 POOLS, self._read_pools, self._nodes, deferral, self._wants_pools, pause=PAUSE_SECONDS
             )
         )
-        add(ScheduledJob(BOOT_CHECK, self._read_boot, self._with_pools, self._boot_excuse, self._wants_boot))
+        add(
+            ScheduledJob(BOOT_CHECK, self._read_boot, self._with_pools, self._boot_deferral, self._wants_boot)
+        )
 
     async def read_all(self) -> None:
-        """Of the online nodes on which no operation runs."""
+        """Read the pools and boot disks now, on all online nodes on which no operation runs."""
         limit, background_jobs = trio.CapacityLimiter(AT_ONCE), self.fleet.background_jobs
 
         async def read(name: str) -> None:
+            """Read the pools and then the boot disks of one node, unless deferred, and report to their
+            background jobs.
+            """
             async with limit:
                 if not node_deferral(self.fleet.store, name):
                     await background_jobs.report(POOLS, name, error=await self._read_pools(name))
-                if name in self._with_pools() and not self._boot_excuse(name):
+                if name in self._with_pools() and not self._boot_deferral(name):
                     await background_jobs.report(BOOT_CHECK, name, error=await self._read_boot(name))
 
         async with trio.open_nursery() as nursery:
@@ -85,29 +92,45 @@ class NodeVisits:
                 nursery.start_soon(read, name)
 
     def _nodes(self) -> Mapping[str, Reading]:
+        """Return the reading of each node by name, or nothing if provd has no SSH key."""
         return self.readings() if self.admin.key is not None else {}
 
     def _last(self, name: str) -> Reading:
+        """Return the last reading of the node, or an empty one."""
         return self._nodes().get(name, Reading())
 
     def _with_pools(self) -> list[str]:
-        return [name for name, one in self._nodes().items() if one.has_pools]
+        """Return the names of the nodes that have a pool or RAID."""
+        return [name for name, reading in self._nodes().items() if reading.has_pools]
 
     def _wants_pools(self, name: str, record: Record) -> bool:
+        """Whether to read the node's pools early: its QDevice vote is outdated, or they were never read and
+        no attempt has failed.
+        """
         return name in self._outdated or (self._last(name).pools_at is None and not record.failures)
 
     def _wants_boot(self, name: str, record: Record) -> bool:
+        """Whether to read the node's boot disks early: too few could boot, and the last attempt is `AGAIN`
+        old.
+        """
         is_old = now() - (record.tried_at or record.owed_since) >= boot_disks.AGAIN
         return is_old and self._last(name).boot_gap is not None
 
-    def _boot_excuse(self, name: str) -> str:
-        """zpool can hang together with a pool."""
+    def _boot_deferral(self, name: str) -> str:
+        """Return why the node's boot disks are not read now, or an empty text.
+
+        Unhealthy pools are a reason, because zpool can hang with them.
+        """
         if self._last(name).degraded or self._last(name).pools_error:
             return "its pools are not well"
         return node_deferral(self.fleet.store, name)
 
     async def _read_pools(self, name: str) -> str:
-        """Returns why it has failed. A single failure does not change the health of the node."""
+        """Read the node's pools and QDevice vote over SSH into its reading. Return the error, or an empty
+        text.
+
+        A single failure does not change the health of the node.
+        """
         self._outdated.discard(name)
         try:
             done = await self.admin.ask(name, pools.COMMAND, seconds=READ_SECONDS)
@@ -131,11 +154,15 @@ class NodeVisits:
             ),
         )
         if vote != before.qdevice:
-            self._outdated = {other for other, one in self._nodes().items() if one.qdevice != vote}
+            self._outdated = {other for other, reading in self._nodes().items() if reading.qdevice != vote}
             self.on_new_votes()
         return ""
 
     async def _read_boot(self, name: str) -> str:
+        """Read over SSH whether enough disks of the node can boot, into its reading.
+
+        Return the error, or an empty text.
+        """
         try:
             done = await self.admin.ask(name, boot_disks.COMMAND, seconds=READ_SECONDS)
             gap = boot_disks.parse_boot_gap(done)

@@ -27,10 +27,13 @@ class StartWarnings:
 
     admin: ClusterAdmin
     _by_node: Mapping[str, str] = field(init=False, factory=dict)
-    """It is empty for a node whose jobs are harmless, and missing for one that provd could not check."""
+    """The warning by node.
+
+    It is empty if the node's jobs are harmless, and missing if provd could not check them.
+    """
 
     def of(self, node: str, contact: Contact, survey: Survey | None) -> str:
-        """Return the warning for a node, or nothing if it may be started."""
+        """Return the warning against starting a node, or an empty text if it may be started."""
         if node in self._by_node or contact is not Contact.OFFLINE:
             return self._by_node.get(node, "")
         if _has_no_job(node, survey):
@@ -38,18 +41,21 @@ class StartWarnings:
         return f"provd has not checked the replication to {node}. Do so before you start it. {WITHOUT_PROVD}"
 
     async def update(self, readings: Mapping[str, Reading], survey: Survey | None) -> bool:
-        """Look at the jobs, and return whether a warning has changed. A failure ends no warning."""
+        """Check the replication jobs of the offline nodes, and return whether a warning has changed.
+
+        A failure ends no warning.
+        """
         before = self._by_node
         away = [node for node, reading in readings.items() if reading.contact in _MAY_BE_OFF]
-        found = {node: warning for node in away if (warning := before.get(node))}
+        warnings = {node: warning for node in away if (warning := before.get(node))}
         offline = [node for node in away if readings[node].contact is Contact.OFFLINE]
         if all(_has_no_job(node, survey) for node in offline):
-            found |= dict.fromkeys(offline, "")
+            warnings |= dict.fromkeys(offline, "")
         else:
             with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
-                found |= await _read(self.admin, offline)
-        self._by_node = found
-        return found != before
+                warnings |= await _read(self.admin, offline)
+        self._by_node = warnings
+        return warnings != before
 
 
 def _has_no_job(node: str, survey: Survey | None) -> bool:
@@ -82,7 +88,10 @@ async def _read(admin: ClusterAdmin, offline: Collection[str]) -> dict[str, str]
 
 
 def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
-    """Return a warning that lets the owner decide, because the quorum may need this very node."""
+    """Return the warning against starting a node while the cluster has no quorum.
+
+    It lets the owner decide, because the quorum may need this very node.
+    """
     guests = " or ".join(map(str, sorted({job.guest for job in jobs})))
     return (
         f"Leave {node} off if guest {guests} ran there when {node} failed. Replication can overwrite its "
@@ -91,6 +100,9 @@ def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
 
 
 def _until_paused(node: str, jobs: Sequence[ReplicationJob], *, has_key: bool) -> str:
+    """Return the warning to leave the node off until provd has paused its replication jobs, with an
+    alternative.
+    """
     needs_key = "" if has_key else " It needs `provd cluster connect` for that."
     return (
         f"Leave {node} off until provd has paused the replication that can overwrite newer data there."
@@ -99,7 +111,10 @@ def _until_paused(node: str, jobs: Sequence[ReplicationJob], *, has_key: bool) -
 
 
 def _other_way(node: str, jobs: Sequence[ReplicationJob]) -> str:
-    """Return what the owner can do instead. A job whose guest is still on the node stays, for a rescue."""
+    """Return what the owner can do instead of waiting for provd to pause the jobs.
+
+    A job whose guest is still on the node stays, for a rescue.
+    """
     if commands := [f"`pvesr delete {job.id} --force`" for job in jobs if job.target == node]:
         return (
             "If it has not done so after a minute, and reports no cause that you can correct, run "

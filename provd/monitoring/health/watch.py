@@ -1,4 +1,4 @@
-"""Looks at the nodes often enough to notice a dead one within two minutes, and reports each change once."""
+"""Polls the nodes often enough to notice a dead one within two minutes, and reports each change once."""
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
@@ -41,10 +41,10 @@ from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
 
 SOON, EVERY = 3.0, 20.0
-"""Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
+"""Seconds until the first poll, and between two. A poll takes up to 20 s, and a notification needs two."""
 
 GRACE = timedelta(seconds=15)
-"""A restart of corosync or pveproxy takes less."""
+"""How long a node must be missing before that is notified. A restart of corosync or pveproxy takes less."""
 
 WATCH = BackgroundJob(
     name="watch",
@@ -57,11 +57,13 @@ WATCH = BackgroundJob(
 
 Note = tuple[Event, Level, str]
 Decide = Callable[[Db, Mapping[str, Reading]], tuple[dict[str, Reading], list[NewActivity]]]
-"""From the readings so far, it makes the new ones and their activity rows."""
+"""A function that makes the new readings and their activity rows from the readings so far."""
 
 
 @define(kw_only=True, eq=False)
 class NodeWatch:
+    """Polls the nodes, keeps a reading of each, and logs when one goes missing, returns or is degraded."""
+
     fleet: Fleet
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -73,7 +75,7 @@ class NodeWatch:
     guests: GuestList = field(init=False)
     history: NodeHistory = field(init=False)
     unsaved: str | None = field(init=False, default=None)
-    """Why the last look could not be saved, if it could not. The stored health is outdated then."""
+    """Why the last poll could not be saved, if it could not. The stored health is outdated then."""
     _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
     """The readings that could not be saved."""
     _warnings: StartWarnings = field(init=False)
@@ -88,44 +90,59 @@ class NodeWatch:
 
     @property
     def _survey(self) -> Survey | None:
+        """The latest survey of the cluster, or None if there is none."""
         return self.monitor.last.survey if self.monitor.last is not None else None
 
     def _current(self) -> Mapping[str, Reading]:
+        """Return the current reading of each node: from memory if they could not be saved, else from the
+        database's cache.
+        """
         return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
 
     def reports(self) -> Mapping[str, nodes.NodeReport]:
-        """They are current also while the database cannot be written."""
+        """Return the report of each node by name, with the latest survey and start warnings applied.
+
+        They are current also while the database cannot be written.
+        """
         if self._in_memory is None:
-            found = self.fleet.store.read_cached(nodes.reports)
+            reports = self.fleet.store.read_cached(nodes.reports)
         else:
-            found = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
-        # The survey after a rescue counts at once, not only after the next look.
+            reports = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
+        # The survey after a rescue counts at once, not only after the next poll.
         offline = {
-            name: evolve(one, reading=self._as_surveyed(name, one.reading))
-            for name, one in found.items()
-            if one.reading.contact is Contact.OFFLINE
+            name: evolve(node, reading=self._as_surveyed(name, node.reading))
+            for name, node in reports.items()
+            if node.reading.contact is Contact.OFFLINE
         }
         warned = {
-            name: evolve(offline.get(name, one), warning=warning)
-            for name, one in found.items()
-            if one.reading.contact is not Contact.ONLINE and (warning := self._warning(name, one.reading))
+            name: evolve(offline.get(name, node), warning=warning)
+            for name, node in reports.items()
+            if node.reading.contact is not Contact.ONLINE and (warning := self._warning(name, node.reading))
         }
-        return {**found, **offline, **warned} if offline or warned else found
+        return {**reports, **offline, **warned} if offline or warned else reports
 
     def standing(self) -> Iterator[NewActivity]:
-        """What was notified and still holds, for a target that has missed it."""
-        for name, one in self.reports().items():
-            if one.reading.announced is not None and one.health.is_trouble:
-                yield _activity(name, one.host, _missed(one.host, one.reading, one.health, one.warning))
+        """Yield a warning for each node that was notified as missing and still is, and for degraded pools,
+        for a target that has missed them.
+        """
+        for name, node in self.reports().items():
+            if node.reading.announced is not None and node.health.is_trouble:
+                yield _activity(
+                    name, node.host, _missing_note(node.host, node.reading, node.health, node.warning)
+                )
             yield from (
-                _activity(name, one.host, note) for note in _pool_notes(name, (), one.reading.degraded)
+                _activity(name, node.host, note) for note in _pool_notes(name, (), node.reading.degraded)
             )
 
     def _readings(self, db: Db) -> Mapping[str, Reading]:
+        """Return the reading of each node: from memory if they could not be saved, else from `db`."""
         return node_readings.everyone(db) if self._in_memory is None else self._in_memory
 
     async def _record(self, decide: Decide) -> list[NewActivity]:
-        """In the database, or else in memory."""
+        """Update the readings with `decide`, save them, and return the activity rows that it made.
+
+        If the database fails, they are kept in memory.
+        """
         async with self._recording:
             read = self.fleet.store.read
             old = read(self._readings)
@@ -144,7 +161,10 @@ class NodeWatch:
             return notes
 
     async def serve(self) -> None:
-        """Until cancelled. After an operation it looks at once, because its node may be back."""
+        """Poll the nodes every `EVERY` seconds until cancelled.
+
+        After an operation it polls at once, because its node may be back.
+        """
         await trio.sleep(SOON)
         while True:
             active = self._active()
@@ -163,7 +183,9 @@ class NodeWatch:
                     await changed.wait()
 
     async def check_everything(self) -> None:
-        """For an operator who asks: the cluster, SSH, the nodes, their pools and their servers."""
+        """Check everything now, for an operator who asks: the cluster, SSH, the nodes, their pools and the
+        infrastructure guests.
+        """
         lost = lost_votes(self._current())
         async with trio.open_nursery() as nursery:
             nursery.start_soon(partial(self.monitor.look, check_ssh=True))
@@ -175,17 +197,26 @@ class NodeWatch:
         await self.servers.read_now()
 
     def _active(self) -> set[int]:
-        return {one.id for one in self.fleet.store.read_cached(operations.active)}
+        """Return the IDs of the active operations."""
+        return {operation.id for operation in self.fleet.store.read_cached(operations.active)}
 
     def _is_calm(self) -> bool:
-        """No operation runs, and neither the last survey nor the last look has found HA maintenance."""
+        """Whether no operation is active, and neither the last survey nor the last poll has found HA
+        maintenance.
+        """
         survey = self._survey
         if survey is None or survey.ha_maintenance != frozenset() or self._active():
             return False
-        return not any(one.ha_maintenance for one in self.fleet.store.read(node_readings.everyone).values())
+        return not any(
+            reading.ha_maintenance for reading in self.fleet.store.read(node_readings.everyone).values()
+        )
 
     async def look(self, *, is_routine: bool = False) -> bool:
-        """Whether a node has gone or come back unexpectedly, or only the quorum has changed."""
+        """Poll the nodes once, and record their readings, history and notifications.
+
+        Return whether a node has gone or come back unexpectedly, or only the quorum has changed. A routine
+        poll asks for less while nothing is going on.
+        """
         async with self._looking:
             read = self.fleet.store.read
             if not self.monitor.can_check:
@@ -198,7 +229,7 @@ class NodeWatch:
             moving = self.fleet.store.read_cached(thought_off)
             watched = self.fleet.store.read_cached(signs_of_life.watched)
             found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
-            if found.best is None and any([await self._accept_certificate(one) for one in found.renewed]):
+            if found.best is None and any([await self._accept_certificate(node) for node in found.renewed]):
                 found = await poll(self.connection)
             for note in running_again(moving, found):
                 self.fleet.note_soon(note)
@@ -206,7 +237,7 @@ class NodeWatch:
                 if found.contact(operation.hostname) in contacts:
                     self.fleet.note_soon(signs_of_life.new_record(operation))
             self._last_status = found.best.status if found.best is not None else None
-            known = [one.name.lower() for one in self.connection.known.listed_last()]
+            known = [node.name.lower() for node in self.connection.known.listed_last()]
             decide = partial(
                 _after_poll, found=found, known=known, excused=excused, at=now(), warning_of=self._warning
             )
@@ -216,46 +247,59 @@ class NodeWatch:
             if not self.history.is_watching(now()):
                 self.fleet.page_signal.notify()
             self.history.note(new, now())
-            is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+            is_seen = any(note.event is Event.NODE_SEEN or note.event is Event.NODE_BACK for note in notes)
             if is_seen:  # Only now, because the pause of the jobs waits for these readings.
                 await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
     def _warning(self, name: str, reading: Reading) -> str:
+        """Return the warning against starting the node, or an empty text if it may be started."""
         return self._warnings.of(name, reading.contact, self._survey)
 
     async def _read_warnings(self) -> None:
+        """Update the warnings against starting offline nodes, and refresh open pages if one has changed."""
         if await self._warnings.update(self._current(), self._survey):
             self.fleet.page_signal.notify()
 
-    async def _accept_certificate(self, member: KnownNode) -> bool:
-        """A single node has no other one that could confirm its new certificate."""
-        fingerprint = member.fingerprint
-        if member.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, member)):
+    async def _accept_certificate(self, node: KnownNode) -> bool:
+        """Read the node's certificate fingerprint over SSH, and pin it if it is new. Return whether it was.
+
+        A single node has no other one that could confirm its new certificate.
+        """
+        fingerprint = node.fingerprint
+        if node.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, node)):
             with trio.move_on_after(LOGIN_SECONDS), suppress(ClusterFailed, SshFailed):
-                async with self.admin.open_node(member.name) as session:
+                async with self.admin.open_node(node.name) as session:
                     fingerprint = certificate.parse_fingerprint(await session.run(certificate.COMMAND))
 
         def write(change: Change) -> None:
-            members.remember(change.db, [evolve(member, fingerprint=fingerprint)])
-            accounts.renew_certificate(change.db, member.fingerprint, fingerprint)
-            message = f"{member.name} has a new certificate, which it confirms over SSH: {fingerprint}"
+            members.remember(change.db, [evolve(node, fingerprint=fingerprint)])
+            accounts.renew_certificate(change.db, node.fingerprint, fingerprint)
+            message = f"{node.name} has a new certificate, which it confirms over SSH: {fingerprint}"
             change.note(NewActivity(event=Event.CLUSTER_CERTIFICATE_CHANGED, message=message))
 
-        if fingerprint != member.fingerprint:
+        if fingerprint != node.fingerprint:
             await self.fleet.change(write)
-        return fingerprint != member.fingerprint
+        return fingerprint != node.fingerprint
 
     async def _update(self, name: str, update: Update) -> None:
+        """Apply `update` to the reading of one node, save it, and log what has changed."""
         await self._record(partial(_after_update, name=name, update=update))
 
     async def _keep_surveyed(self) -> None:
-        """A survey lacks the release and the guests' names of an offline node, and a restart forgets it."""
+        """Save each node's release and guests from the latest survey in its reading.
+
+        A survey lacks the release and the guests' names of an offline node, and a restart of provd forgets
+        it.
+        """
         for name, old in self._current().items():
             if self._as_surveyed(name, old) != old:
                 await self._update(name, partial(self._as_surveyed, name))
 
     def _as_surveyed(self, name: str, old: Reading) -> Reading:
+        """Return the node's reading with its release and guests from the latest survey, or unchanged if that
+        lacks the node.
+        """
         survey = self._survey
         if survey is None or survey.cluster is None or (node := survey.cluster.node(name)) is None:
             return old
@@ -266,6 +310,7 @@ class NodeWatch:
 
 
 def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActivity]) -> list[NewActivity]:
+    """Replace the stored readings, add the notes to the activity log, and return the notes."""
     node_readings.replace_all(change.db, readings)
     for note in notes:
         change.note(note)
@@ -273,13 +318,17 @@ def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActiv
 
 
 def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
+    """Return the activity row for a note about a node, with the ID of its degraded or offline alert."""
     event, level, message = note
     about = Status.DEGRADED if event in (Event.NODE_DEGRADED, Event.NODE_WHOLE) else Status.OFFLINE
     host_id = host.id if host else None
     return NewActivity(event=event, level=level, message=message, host_id=host_id, concern=f"{about}:{name}")
 
 
-def _missed(host: Host | None, reading: Reading, health: Health, warning: str) -> Note:
+def _missing_note(host: Host | None, reading: Reading, health: Health, warning: str) -> Note:
+    """Return the notification that a node is offline or cannot be checked, with its guests, the quorum and
+    the next step.
+    """
     event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
     quorum = "" if reading.quorate else " No node that provd reaches has quorum."
     message = with_guests(health.message, reading)
@@ -296,6 +345,12 @@ def _after_poll(
     at: datetime,
     warning_of: Callable[[str, Reading], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
+    """Return the new readings after a poll, and the activity rows for nodes that have gone missing or come
+    back.
+
+    A missing node is notified from the second poll on, unless its absence is expected or it is `excused`.
+    `known` names the nodes if none has answered.
+    """
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
     seen = {name: _seen(name, old.get(name, Reading()), found, at) for name in sorted({*old, *listed})}
@@ -314,7 +369,9 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            notes.append(_activity(name, host, _missed(host, reading, health, warning_of(name, reading))))
+            notes.append(
+                _activity(name, host, _missing_note(host, reading, health, warning_of(name, reading)))
+            )
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))
@@ -323,6 +380,9 @@ def _after_poll(
 
 
 def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
+    """Return the node's reading updated from a poll: its contact, since when it is away, the quorum and HA
+    maintenance.
+    """
     contact, best = found.contact(name), found.best
     if best is None and old.contact is Contact.UNLISTED:
         return old
@@ -338,7 +398,9 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
 
 
 def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
-    """Whoever has removed a node from the cluster knows that."""
+    """Whether a missing node's status deserves a notification: it has lasted for `GRACE` and was not notified
+    yet. A node that was removed from the cluster gets none.
+    """
     is_told = reading.announced in (status, Status.OFFLINE) or reading.contact is Contact.UNLISTED
     return not is_told and abs(at - (reading.away_since or at)) >= GRACE
 
@@ -346,17 +408,23 @@ def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
 def _after_update(
     db: Db, before: Mapping[str, Reading], *, name: str, update: Update
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
+    """Apply `update` to one node's reading, and return all readings and the activity rows for what has
+    changed. An unknown node changes nothing.
+    """
     if (known := nodes.states(db, before).get(name)) is None:
         return dict(before), []
     old, new = before[name], update(before[name])
     notes = list(_pool_notes(name, old.degraded, new.degraded))
     if shown := _shown_change(name, old, new):
         notes.append((Event.NODE_SEEN, Level.INFO, shown))
-    return {**before, name: new}, [_activity(name, known[1], one) for one in notes]
+    return {**before, name: new}, [_activity(name, known[1], note) for note in notes]
 
 
 def _shown_change(name: str, old: Reading, new: Reading) -> str:
-    """Open pages follow the activity."""
+    """Return a message about a visible change between two readings of a node, or an empty text.
+
+    It is logged because open pages follow the activity.
+    """
     if old.pools_at is None and new.pools_at is not None:
         return f"provd has read the pools of {name}."
     if new.contact is Contact.OFFLINE and old.guests != new.guests:
@@ -367,7 +435,8 @@ def _shown_change(name: str, old: Reading, new: Reading) -> str:
 
 
 def _pool_notes(name: str, before: Collection[str], found: Collection[str]) -> Iterator[Note]:
-    if new := [one for one in found if one not in before]:
+    """Yield a warning for the node's newly degraded pools, or a note if none is degraded any more."""
+    if new := [pool for pool in found if pool not in before]:
         yield Event.NODE_DEGRADED, Level.WARNING, f"On {name}, {'; '.join(new)}. {REPLACE_DISK}"
     elif before and not found:
         yield Event.NODE_WHOLE, Level.INFO, f"No pool of {name} is degraded any more."

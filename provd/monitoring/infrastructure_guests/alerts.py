@@ -1,4 +1,4 @@
-"""Warns of a server whose backups can only be read while it runs."""
+"""Warns of an infrastructure guest whose backups can only be read while it runs."""
 
 from collections.abc import Iterator
 
@@ -10,6 +10,7 @@ from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 
 
 def of_servers(record: Servers) -> Iterator[Alert]:
+    """Yield an alert for each infrastructure guest whose backups can only be read while that guest runs."""
     for guest in record.locked_in:
         advice = (
             f"Add a backup job that saves guest {guest.vmid} to a storage that needs neither a guest nor "

@@ -1,4 +1,4 @@
-"""The owner's word on which guests are servers."""
+"""The owner's corrections of which guests are infrastructure guests."""
 
 from collections.abc import Callable
 
@@ -27,20 +27,27 @@ class CorrectionRequest:
 async def correct(
     fleet: Fleet, survey: Survey | None, vmid: int, request: CorrectionRequest, by: str
 ) -> None:
-    """It needs no running node. Raises `Invalid` and `NotFound`."""
+    """Store the owner's statement that a guest has an infrastructure role, or does not have it.
+
+    It needs no running node. Raises `Invalid` and `NotFound`.
+    """
     new = _parse(vmid, request, survey)
     listed = (*fleet.store.read(known_guests.everyone), *(survey.guests or () if survey is not None else ()))
-    names = {one.vmid: one.name for one in listed}
+    names = {guest.vmid: guest.name for guest in listed}
 
     def edit(record: Servers) -> Servers:
+        """Return the record with the new correction, in place of equal or contradicting ones.
+
+        Raises `NotFound` for an unknown guest.
+        """
         if vmid not in record.candidates:
             if vmid not in names:
                 raise NotFound(f"provd knows no guest {vmid}. If it is new, run `provd cluster check`")
             record = record.seeing([Candidate(vmid=vmid, name=names[vmid])])
         kept = [
-            one
-            for one in record.corrections
-            if (one.vmid, one.role) != (vmid, new.role) or (one != new and one.is_denied == new.is_denied)
+            old
+            for old in record.corrections
+            if (old.vmid, old.role) != (vmid, new.role) or (old != new and old.is_denied == new.is_denied)
         ]
         return evolve(record, corrections=(*kept, new))
 
@@ -50,10 +57,11 @@ async def correct(
 
 
 async def reset(fleet: Fleet, vmid: int, by: str) -> None:
-    """Raises `NotFound`."""
+    """Remove all of the owner's corrections for a guest. Raises `NotFound` if it has none."""
 
     def edit(record: Servers) -> Servers:
-        if (kept := tuple(one for one in record.corrections if one.vmid != vmid)) == record.corrections:
+        """Return the record without the guest's corrections. Raises `NotFound` if it has none."""
+        if (kept := tuple(old for old in record.corrections if old.vmid != vmid)) == record.corrections:
             raise NotFound(f"guest {vmid} has no correction. See `provd cluster servers`")
         return evolve(record, corrections=kept)
 
@@ -61,6 +69,10 @@ async def reset(fleet: Fleet, vmid: int, by: str) -> None:
 
 
 def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Correction:
+    """Validate the request and return it as a `Correction`.
+
+    The type of a named storage decides the role. Raises `Invalid`.
+    """
     role, storage, address = request.role, request.storage.strip(), literal(request.address.strip())
     if request.address and not address:
         raise Invalid("must be an IP address, like 192.168.1.53", "address")
@@ -71,7 +83,7 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
     if role in HOLD_DATA and not (request.denied or storage or address):
         raise Invalid("name the storage that it serves, or give its address", "storage")
     if storage and survey is not None and survey.storages is not None:
-        every = {one.id: one for one in survey.storages}
+        every = {known.id: known for known in survey.storages}
         if storage not in every:
             raise Invalid(f"must be one of {', '.join(sorted(every))}", "storage")
         role = services.of_storage(every[storage], every).role or role  # Its type decides.
@@ -79,6 +91,8 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
 
 
 async def _change(fleet: Fleet, edit: Callable[[Servers], Servers], message: str) -> None:
+    """Apply `edit` to the stored record of infrastructure guests, and log `message`, in one transaction."""
+
     def write(change: Change) -> None:
         infrastructure_guests.put(change.db, edit(infrastructure_guests.get(change.db)))
         change.note(NewActivity(event=Event.CLUSTER_SERVERS_CHANGED, message=message))

@@ -17,47 +17,58 @@ from provd.proxmox.read import services as uses
 from provd.proxmox.read.guests import Run
 from provd.proxmox.ssh.shell import shell
 
-_LOOK = files(__package__).joinpath("probe.sh").read_text()
-_INNER_CARD = re.compile(r"lo\d*$|Loopback|docker|br-[0-9a-f]{12}|virbr|veth|podman")
-"""Many machines have the same addresses on these."""
+_SCRIPT = files(__package__).joinpath("probe.sh").read_text()
+_INTERNAL_NIC = re.compile(r"lo\d*$|Loopback|docker|br-[0-9a-f]{12}|virbr|veth|podman")
+"""The names of loopback and container interfaces. Many machines have the same addresses on these."""
 MOST_ADDRESSES = 200
-"""Of one guest, which can report anything."""
+"""The limit for the addresses of one guest, which can report anything."""
 
 
 async def read_services(run: Run, node: str, storages: Collection[Storage]) -> list[Service]:
-    said = named_facts(await run(shell(_LOOK)))
-    mounts = [(source, unescape(path)) for source, _, path in (one.partition(" ") for one in said["mount"])]
-    return await locate(run, node, uses.of_node(node, "\n".join(said["setting"]), mounts, storages))
+    """Return the network services that a node uses according to its settings and mounts, with their addresses
+    and the routers on the way.
+    """
+    facts = named_facts(await run(shell(_SCRIPT)))
+    mounts = [
+        (source, unescape(path)) for source, _, path in (line.partition(" ") for line in facts["mount"])
+    ]
+    return await locate(run, node, uses.of_node(node, "\n".join(facts["setting"]), mounts, storages))
 
 
 async def locate(run: Run, node: str, services: Collection[Service]) -> list[Service]:
-    """With their addresses as that node sees them. The routers on the way there follow."""
+    """Return the services with their IP and MAC addresses as the node sees them, followed by the routers on
+    the way to them.
+    """
     if not services:
         return []
-    found = named_facts(await run(shell(_LOOK, *sorted({one.host for one in services}))))
+    facts = named_facts(await run(shell(_SCRIPT, *sorted({service.host for service in services}))))
 
     def values(fact: str, subject: str) -> list[str]:
-        return sorted(line.partition(" ")[2] for line in found[fact] if line.startswith(f"{subject} "))
+        """Return the sorted values that the script printed for this fact about a host or address."""
+        return sorted(line.partition(" ")[2] for line in facts[fact] if line.startswith(f"{subject} "))
 
-    def located(one: Service) -> Service:
-        one = evolve(one, resolved=frozenset(map(literal, values("address", one.host))) - {""})
-        macs = frozenset(mac for address in one.addresses for mac in values("mac", address))
-        via = "" if macs else min(values("via", one.host), default="")
-        return evolve(one, macs=macs, via=via, needs_dns=one.host in found["dns"])
+    def located(service: Service) -> Service:
+        """Return the service with its resolved addresses, its MAC addresses or else its router, and whether
+        it needs DNS.
+        """
+        service = evolve(service, resolved=frozenset(map(literal, values("address", service.host))) - {""})
+        macs = frozenset(mac for address in service.addresses for mac in values("mac", address))
+        via = "" if macs else min(values("via", service.host), default="")
+        return evolve(service, macs=macs, via=via, needs_dns=service.host in facts["dns"])
 
-    routers = sorted({line.partition(" ")[2] for line in found["via"]})
-    on_the_way = [Service(role=Role.GATEWAY, host=one, node=node.lower()) for one in routers]
-    return [located(one) for one in dict.fromkeys((*services, *on_the_way))]
+    routers = sorted({line.partition(" ")[2] for line in facts["via"]})
+    on_the_way = [Service(role=Role.GATEWAY, host=router, node=node.lower()) for router in routers]
+    return [located(service) for service in dict.fromkeys((*services, *on_the_way))]
 
 
 async def read_addresses(member: ApiClient, guest: Guest) -> frozenset[str]:
-    """The MAC and IP addresses of a running container, or of a virtual machine with a guest agent."""
+    """Return the MAC and IP addresses of a running container, or of a virtual machine with a guest agent."""
     question = "interfaces" if guest.kind == "lxc" else "agent/network-get-interfaces"
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/{question}"
     data, found = await member.get(path), list[object]()
-    for card in rows(data.get("result") if isinstance(data, dict) else data, path):
-        if not _INNER_CARD.match(str(card.get("name"))):
-            found += [card.get(key) for key in ("hardware-address", "hwaddr", "inet", "inet6")]
-            found += [one.get("ip-address") for one in rows(card.get("ip-addresses", []), path)]
-    texts = [one.lower().partition("/")[0] for one in found if isinstance(one, str)][:MOST_ADDRESSES]
-    return frozenset(literal(one) or one[:17] for one in texts)
+    for nic in rows(data.get("result") if isinstance(data, dict) else data, path):
+        if not _INTERNAL_NIC.match(str(nic.get("name"))):
+            found += [nic.get(key) for key in ("hardware-address", "hwaddr", "inet", "inet6")]
+            found += [entry.get("ip-address") for entry in rows(nic.get("ip-addresses", []), path)]
+    texts = [value.lower().partition("/")[0] for value in found if isinstance(value, str)][:MOST_ADDRESSES]
+    return frozenset(literal(text) or text[:17] for text in texts)

@@ -1,4 +1,7 @@
-"""Keeps the record current while the nodes run. What cannot be read now stays as it was."""
+"""Keeps the record of infrastructure guests current while the nodes run.
+
+What cannot be read stays as it was.
+"""
 
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from contextlib import suppress
@@ -48,6 +51,8 @@ RECORDING = evolve(
 
 @define(eq=False)
 class ServerRecorder:
+    """The background job that finds out which guests the nodes depend on, and saves that."""
+
     fleet: Fleet
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -62,7 +67,10 @@ class ServerRecorder:
         )
 
     async def read_now(self) -> str:
-        """After a new survey. Returns why the record is not complete."""
+        """Update the record of infrastructure guests now, after a new survey.
+
+        Return why it is not complete, or an empty text.
+        """
         error = ""
         if self._subjects():
             error = await self._attempt()
@@ -71,21 +79,35 @@ class ServerRecorder:
 
     @property
     def _survey(self) -> Survey | None:
+        """The latest survey of the cluster, or None if there is none."""
         return self.monitor.last.survey if self.monitor.last is not None else None
 
     def _subjects(self) -> Sequence[str]:
+        """Return the job's single subject (an empty text) if there are guests and provd has an SSH key, else
+        none, so that it does not run.
+        """
         has_guests = self.fleet.store.read_cached(known_guests.everyone) or self.connection.servers.candidates
         return ("",) if has_guests and self.admin.key is not None else ()
 
     def _deferral(self, subject: str) -> str:
-        if any(not one.paused for one in self.fleet.store.read_cached(operations.active)):
+        """Return why the job has to wait (an operation runs, or the state of the cluster forbids it), or an
+        empty text.
+        """
+        if any(not operation.paused for operation in self.fleet.store.read_cached(operations.active)):
             return "an operation runs"
         return cluster_deferral(self.fleet.store, subject)
 
     def _is_wanted(self, _subject: str, _record: Record) -> bool:
+        """Whether the job should run early, because the guests or storages have changed since the last
+        attempt.
+        """
         return self._survey is not None and _outline(self._survey) != self._seen
 
     async def _attempt(self, _subject: str = "") -> str:
+        """Read and save the record of infrastructure guests once.
+
+        Return the error or why a part is missing, or an empty text.
+        """
         async with self._reading:
             if (survey := self._survey) is None:
                 return "the cluster does not respond"
@@ -98,30 +120,41 @@ class ServerRecorder:
             return min(gaps, default="")
 
     async def _read(self, survey: Survey, gaps: list[str]) -> Servers:
-        """It adds to `gaps` why a part is missing. Raises `ClusterFailed`."""
+        """Return the record of infrastructure guests, updated from the guests' configurations, the nodes'
+        services and the backups.
+
+        It adds to `gaps` why a part is missing. Raises `ClusterFailed`.
+        """
         if survey.cluster is None or survey.guests is None or survey.storages is None:
             raise ClusterFailed("the cluster does not list its guests and storages")
         online, probe = ClusterView.of(survey).online, Probe(partial(run_on, self.admin))
-        stored = await probe.ask(online, remains.read_guests, "", tuple(one.vmid for one in survey.guests))
+        stored = await probe.ask(
+            online, remains.read_guests, "", tuple(guest.vmid for guest in survey.guests)
+        )
         if isinstance(stored, NoAnswer):
             raise ClusterFailed(stored.reason)
-        configs, record = {one.vmid: one.config for one in stored}, self.connection.servers
-        present = {one.vmid: one for one in services.candidates(survey.guests, configs, record)}
+        configs, record = {guest.vmid: guest.config for guest in stored}, self.connection.servers
+        present = {guest.vmid: guest for guest in services.candidates(survey.guests, configs, record)}
         record = record.seeing(present.values())
         if not self.fleet.store.read_cached(operations.active):  # A restore moves a configuration aside.
             record = record.only(present)
-        seen = await self._visit(online, survey.storages, gaps)
-        record = after_visits(record, seen, [one.name for one in survey.cluster.nodes], survey.storages)
+        seen = await self._read_services(online, survey.storages, gaps)
+        record = after_visits(record, seen, [node.name for node in survey.cluster.nodes], survey.storages)
         record = await self._with_addresses(record, survey.guests, configs)
         return await _with_backups(record, probe, survey, gaps)
 
-    async def _visit(
+    async def _read_services(
         self, online: Sequence[str], storages: Collection[Storage], gaps: list[str]
     ) -> dict[str, list[Service]]:
-        """By node. One that refuses SSH is a concern of its own, so only a failure of all is an error."""
+        """Read over SSH which services each online node uses, by node. The key "" has those of provd and the
+        storages.
+
+        A node that refuses SSH has an alert of its own, so only a failure of all raises `ClusterFailed`.
+        """
         seen, errors, limit = dict[str, list[Service]](), list[str](), trio.CapacityLimiter(AT_ONCE)
 
         async def visit(node: str) -> None:
+            """Read the services of one node over SSH, or record its error."""
             async with limit:
                 try:
                     with trio.fail_after(READ_SECONDS):
@@ -132,7 +165,7 @@ class ServerRecorder:
                     if isinstance(exc, ClusterFailed):
                         gaps.append(errors[-1])
 
-        await each(visit, [one for one in online if not node_deferral(self.fleet.store, one)])
+        await each(visit, [node for node in online if not node_deferral(self.fleet.store, node)])
         if errors and not seen:
             raise ClusterFailed(min(errors))
         return {"": services.of_provd() + services.of_storages(storages), **dict(sorted(seen.items()))}
@@ -140,31 +173,53 @@ class ServerRecorder:
     async def _with_addresses(
         self, record: Servers, guests: Sequence[Guest], configs: Mapping[int, GuestConfig]
     ) -> Servers:
-        """A guest behind a router, or with a card of its own, is only recognized by what it reports."""
-        configured = {address for one in record.candidates.values() for address in one.configured}
-        local = [one for one in record.services if any(ip_address(it).is_private for it in one.addresses)]
-        unknown = [one for one in local if one.node and configured.isdisjoint(one.addresses | one.macs)]
-        found, limit = dict(record.candidates), trio.CapacityLimiter(AT_ONCE)
+        """Return the record with the addresses that running guests report, asking only if a local service
+        matches no guest's configuration.
+
+        A guest behind a router, or with a NIC of its own, is only recognized by what it reports.
+        """
+        configured = {address for guest in record.candidates.values() for address in guest.configured}
+        local = [
+            service
+            for service in record.services
+            if any(ip_address(ip).is_private for ip in service.addresses)
+        ]
+        unknown = [
+            service
+            for service in local
+            if service.node and configured.isdisjoint(service.addresses | service.macs)
+        ]
+        candidates, limit = dict(record.candidates), trio.CapacityLimiter(AT_ONCE)
 
         def may_tell(guest: Guest) -> bool:
+            """Whether to ask the guest for its addresses: a container if an unknown service is behind a
+            router, a VM with an agent if any is unknown.
+            """
             if guest.kind == "lxc":
-                return any(one.via for one in unknown)
+                return any(service.via for service in unknown)
             return bool(unknown) and guest.vmid in configs and "agent" in configs[guest.vmid].settings
 
         async def ask(guest: Guest) -> None:
+            """Store the addresses that the guest reports. A failure or timeout is ignored."""
             async with limit:
                 with suppress(ClusterFailed), trio.move_on_after(GUEST_SECONDS):
-                    reported = await probe.read_addresses(member, guest)
-                    found[guest.vmid] = evolve(found[guest.vmid], reported=reported)
+                    reported = await probe.read_addresses(api, guest)
+                    candidates[guest.vmid] = evolve(candidates[guest.vmid], reported=reported)
 
         if asked := [
-            one for one in guests if one.status == "running" and one.vmid in found and may_tell(one)
+            guest
+            for guest in guests
+            if guest.status == "running" and guest.vmid in candidates and may_tell(guest)
         ]:
-            member = await self.connection.member()
+            api = await self.connection.member()
             await each(ask, asked)
-        return evolve(record, candidates=found)
+        return evolve(record, candidates=candidates)
 
     async def _save(self, record: Servers) -> None:
+        """Store the record with the owner's current corrections, and log it if the guests that the nodes
+        depend on have changed.
+        """
+
         def write(change: Change) -> None:
             old = infrastructure_guests.get(change.db)  # The owner may have corrected it meanwhile.
             new = evolve(record, corrections=old.corrections, read_at=change.at)
@@ -183,52 +238,78 @@ def after_visits(
     nodes: Collection[str],
     storages: Collection[Storage],
 ) -> Servers:
-    """A member that was not seen keeps its services, unless the others have found them somewhere else."""
-    fresh = Servers(services=tuple(one for found in seen.values() for one in found))
+    """Return the record with the services that were just `seen` on the nodes.
+
+    A node that was not seen keeps its services, unless the others have found them somewhere else.
+    """
+    current = Servers(services=tuple(service for found in seen.values() for service in found))
     unseen, enabled = (
-        {one.lower() for one in nodes} - seen.keys(),
-        {one.id for one in storages if not one.disabled},
+        {node.lower() for node in nodes} - seen.keys(),
+        {storage.id for storage in storages if not storage.disabled},
     )
     kept = [
-        evolve(one, resolved=frozenset(), macs=frozenset())
-        for one in record.seeing(services=fresh.services).services
-        if one.node in unseen and one.storage in ("", *enabled)
+        evolve(service, resolved=frozenset(), macs=frozenset())
+        for service in record.seeing(services=current.services).services
+        if service.node in unseen and service.storage in ("", *enabled)
     ]
     return evolve(
-        record, services=tuple(record.completed(fresh.completed(one)) for one in (*fresh.services, *kept))
+        record,
+        services=tuple(
+            record.completed(current.completed(service)) for service in (*current.services, *kept)
+        ),
     )
 
 
 async def _with_backups(record: Servers, probe: Probe, survey: Survey, gaps: list[str]) -> Servers:
-    """Only for guests that a storage for backups needs, because a listing can wake disks up."""
-    storages = [one for one in survey.storages or () if "backup" in one.content and not one.disabled]
-    vmids = tuple(sorted({vmid for one in storages for vmid in record.needed_for(one.id)}))
-    homes, online = {one.vmid: one.node for one in survey.guests or ()}, ClusterView.of(survey).online
-    running = {one.vmid for one in survey.guests or () if one.status == "running" and one.node in online}
+    """Return the record with the storages that hold a backup of each guest.
+
+    It checks only guests that a backup storage needs, because a listing can wake disks up.
+    """
+    storages = [
+        storage for storage in survey.storages or () if "backup" in storage.content and not storage.disabled
+    ]
+    vmids = tuple(sorted({vmid for storage in storages for vmid in record.needed_for(storage.id)}))
+    homes, online = {guest.vmid: guest.node for guest in survey.guests or ()}, ClusterView.of(survey).online
+    running = {
+        guest.vmid for guest in survey.guests or () if guest.status == "running" and guest.node in online
+    }
 
     async def holds(guest: Candidate, storage: Storage) -> bool:
-        nodes = [one for one in online if not storage.nodes or one in storage.nodes]
-        nodes = [one for one in nodes if storage.shared or one == homes.get(guest.vmid)]
+        """Whether the storage has an intact backup of the guest.
+
+        If it cannot be listed now, the recorded answer stays.
+        """
+        nodes = [node for node in online if not storage.nodes or node in storage.nodes]
+        nodes = [node for node in nodes if storage.shared or node == homes.get(guest.vmid)]
         if record.needed_for(storage.id) <= running:
             found = await probe.ask(nodes, backups.read_backups, storage.id, vmids)
             if not isinstance(found, NoAnswer):
-                return any(one.vmid == guest.vmid and not one.defect for one in found)
+                return any(backup.vmid == guest.vmid and not backup.defect for backup in found)
             if nodes and not guest.backups_on and guest.vmid in record.needed_for(storage.id):
                 gaps.append(f"{storage.id} does not list its backups ({found.reason})")
         return storage.id in guest.backups_on
 
     async def read(guest: Candidate) -> Candidate:
+        """Return the guest with the IDs of the storages that hold a backup of it."""
         asked = storages if guest.vmid in vmids else []
         answers = zip(asked, await each(partial(holds, guest), asked), strict=True)
-        return evolve(guest, backups_on=frozenset(one.id for one, answer in answers if answer))
+        return evolve(guest, backups_on=frozenset(storage.id for storage, answer in answers if answer))
 
-    return evolve(record, candidates={one.vmid: one for one in await each(read, record.candidates.values())})
+    return evolve(
+        record, candidates={guest.vmid: guest for guest in await each(read, record.candidates.values())}
+    )
 
 
 def _outline(survey: Survey) -> Hashable:
-    guests = frozenset((one.vmid, one.status == "running") for one in survey.guests or ())
-    return guests, frozenset((one.id, one.server, one.path, one.disabled) for one in survey.storages or ())
+    """Return a comparable summary of the survey's guests and storages, to notice when they change."""
+    guests = frozenset((guest.vmid, guest.status == "running") for guest in survey.guests or ())
+    return guests, frozenset(
+        (storage.id, storage.server, storage.path, storage.disabled) for storage in survey.storages or ()
+    )
 
 
 def _names(record: Servers) -> list[str]:
-    return sorted({str(one) for one in record.all if one.proof is not Proof.NAME})
+    """Return the sorted descriptions of the infrastructure guests, without those that are only guessed from
+    their name.
+    """
+    return sorted({str(server) for server in record.all if server.proof is not Proof.NAME})

@@ -17,14 +17,17 @@ from provd.monitoring.notifications.messages import Message
 PROGRAM = Path(__file__).with_name("apprise_process.py")
 SHORTEST_SECRET = 4
 MOST_LINES = 3
-"""Of apprise's errors. The last ones say most."""
+"""How many lines of apprise's errors are reported. The last ones say most."""
 
 _at_once = trio.CapacityLimiter(2)
-"""Each process needs 60 MB."""
+"""Limits the apprise processes, because each needs 60 MB."""
 
 
 async def send(url: Secret, message: Message) -> None:
-    """Raises `NotificationFailed`. If cancelled, the message may have been sent."""
+    """Send a message to an apprise URL, in a subprocess.
+
+    Raises `NotificationFailed`. If cancelled, the message may have been sent.
+    """
     document = {
         "url": url.reveal(),
         "title": message.title,
@@ -51,7 +54,7 @@ async def send(url: Secret, message: Message) -> None:
 
 
 def hide(url: Secret, text: str) -> str:
-    """Replace all parts of an apprise URL by ***, except for the domain of a server."""
+    """Return `text` with *** in place of all parts of an apprise URL, except for the domain of a server."""
     try:
         server = urlsplit(url.reveal()).hostname or ""
     except ValueError:  # apprise rejects it, too

@@ -14,6 +14,10 @@ from apprise import Apprise, LogCapture
 
 
 def main() -> None:
+    """Read a JSON message with its URL from standard input and send it with apprise.
+
+    Exit with the error if that fails.
+    """
     # apprise uses requests, which would trust its own list of authorities instead of the system's.
     system = ssl.get_default_verify_paths()
     if authorities := system.cafile or system.capath:

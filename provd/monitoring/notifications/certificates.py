@@ -11,7 +11,10 @@ from provd.store.database import now
 from provd.store.host_changes import Fleet
 
 OVERDUE = timedelta(days=12)
-"""Before the end. Proxmox VE renews its certificates in the last two weeks, ACME clients a month before."""
+"""The remaining validity at which a certificate is reported.
+
+Proxmox VE renews its certificates in the last two weeks, ACME clients a month before.
+"""
 
 CERTIFICATES = BackgroundJob(
     name="certificates",
@@ -22,7 +25,10 @@ CERTIFICATES = BackgroundJob(
 
 
 async def check(fleet: Fleet, monitor: ClusterMonitor, own: datetime | None) -> None:
-    """`own`: the end of the HTTPS certificate that provd serves."""
+    """Log a warning, once, for each certificate of provd or a node that expires soon.
+
+    `own` is the expiry of provd's HTTPS certificate.
+    """
     survey = monitor.last.survey if monitor.last is not None else None
     for message in expiring(own, survey.certificates if survey is not None else (), now()):
         await fleet.note_once(
@@ -31,12 +37,16 @@ async def check(fleet: Fleet, monitor: ClusterMonitor, own: datetime | None) -> 
 
 
 def expiring(own: datetime | None, members: Sequence[Certificate], at: datetime) -> Iterator[str]:
+    """Yield a message for provd's certificate and for each node's that expires within `OVERDUE`.
+
+    `own` is the expiry of provd's.
+    """
     if own is not None and own - at <= OVERDUE:
         yield f"the HTTPS certificate of provd expires on {own:%Y-%m-%d}. Renew it and restart provd"
-    for one in members:
-        if one.not_after is not None and one.not_after - at <= OVERDUE:
+    for cert in members:
+        if cert.not_after is not None and cert.not_after - at <= OVERDUE:
             yield (
-                f"the certificate of node {one.node} expires on {one.not_after:%Y-%m-%d}. Run "
+                f"the certificate of node {cert.node} expires on {cert.not_after:%Y-%m-%d}. Run "
                 "`pvecm updatecerts --force` and `systemctl restart pveproxy` there. If it is from ACME or "
                 "your own, renew it that way"
             )

@@ -15,7 +15,9 @@ _AT_HOME = re.compile(r"localhost|.+\.(local|localdomain|lan|home|internal|home\
 
 
 def server_in(url: Secret) -> str | None:
-    """A name or an address. Empty: it is a service on the internet. None: the URL does not tell."""
+    """Return the name or address of the server in a notification URL. An empty text means a service on the
+    internet, and None that the URL does not tell.
+    """
     try:
         parts = urlsplit(url.reveal().strip())
         query = parse_qs(parts.query)
@@ -31,6 +33,9 @@ def server_in(url: Secret) -> str | None:
 
 
 def _has_server(parts: SplitResult, host: str, mode: str) -> bool:
+    """Whether the host part of a notification URL names a server, and not a token or a topic of a public
+    service.
+    """
     has_more = bool(parts.username or parts.path.strip("/"))
     if parts.scheme in ("ntfy", "ntfys"):
         return mode.lower() == "private" if mode else has_more or "." in host

@@ -27,12 +27,14 @@ IGNORED = {
     b"OK (not found)": "knows no check with this URL",
     b"OK (rate limited)": "has ignored the call, because it gets too many",
 }
-"""healthchecks.io sends these with the status 200."""
+"""The replies that mean a failure, although healthchecks.io sends them with the status 200."""
 LONGEST_ANSWER = 64
 
 
 async def call(url: Secret) -> None:
-    """Raises `NotificationFailed`."""
+    """Send a GET request to the heartbeat URL. Raises `NotificationFailed` if it fails, is ignored, or leads
+    to a web page.
+    """
     try:
         with deadline():
             async with (
@@ -52,9 +54,13 @@ async def call(url: Secret) -> None:
 
 
 async def _beginning(response: Response) -> bytes:
-    found = b""
+    """Return the start of the response body, stripped.
+
+    It stops reading once it has `LONGEST_ANSWER` bytes.
+    """
+    body = b""
     async with body_of(response) as chunks:
         async for chunk in chunks:
-            if len(found := found + chunk) >= LONGEST_ANSWER:
+            if len(body := body + chunk) >= LONGEST_ANSWER:
                 break
-    return found.strip()
+    return body.strip()

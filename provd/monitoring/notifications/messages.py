@@ -13,9 +13,9 @@ from provd.domain.text.wording import capitalized, duration
 from provd.domain.updates.rollout import ROLLED, title_of
 
 MOST_LISTED = 10
-"""Events in one message. The others are counted."""
+"""The most events that one message lists. The others are counted."""
 LONGEST_ENTRY = 300
-"""Characters of each event in a list. Telegram accepts 4096 in a message, Discord 2000."""
+"""The most characters of each event in a list. Telegram accepts 4096 in a message, Discord 2000."""
 
 URGENCY = (
     Topic.IDENTITY,
@@ -28,7 +28,7 @@ URGENCY = (
 )
 
 KINDS = {Topic.READY: "success", Topic.FAILED: "failure", Topic.IDENTITY: "failure", Topic.UPDATES: "info"}
-"""For the icon or colour of a message, as apprise names them. The others are warnings."""
+"""The apprise type of a message by topic, for its icon or colour. The other topics are warnings."""
 
 COUNTED = {
     Topic.READY: "done",
@@ -60,7 +60,7 @@ CONCERNS: Mapping[str, tuple[str, str]] = {
     Event.CONCERN_WORSE: ("worse", "warning"),
     Event.CONCERN_ENDED: ("solved", "success"),
 }
-"""The same for a problem."""
+"""What an alert is after each of these events, and the kind of its message."""
 _STATES = {**NODES, **CONCERNS}
 
 
@@ -69,7 +69,7 @@ class News:
     """One event that a target subscribed to."""
 
     id: int
-    """Of its activity row. 0: it has none."""
+    """The ID of its activity row, or 0 if it has none."""
     at: datetime
     event: str
     topic: Topic
@@ -80,16 +80,18 @@ class News:
 
     @property
     def kind(self) -> str:
+        """The apprise type of its message: success, failure, warning or info."""
         return _STATES[self.event][1] if self.event in _STATES else KINDS.get(self.topic, "warning")
 
     @property
     def counted(self) -> str:
+        """The words that follow a count of such events in a summary's title, like "failed" in "2 failed"."""
         return _STATES[self.event][0] if self.event in _STATES else COUNTED[self.topic]
 
 
 @frozen(kw_only=True)
 class Message:
-    """For people."""
+    """A notification for people, as apprise sends it."""
 
     kind: str
     title: str
@@ -102,6 +104,9 @@ TEST = Message(
 
 
 def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> News:
+    """Turn a row of the activity log into a notification item, with a title, a text and a link to the
+    dashboard.
+    """
     topic = TOPICS[Event(line.event)]
     name = operation.hostname if operation is not None else line.hostname
     text = line.message
@@ -160,16 +165,19 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
 
 
 def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message:
-    """One message for all of `news`, the most urgent first. `missed`: older ones that are only counted."""
-    urgent = sorted(news, key=lambda one: URGENCY.index(one.topic))
+    """Return one message for all of `news`, the most urgent first.
+
+    `missed` is the number of older events that are only counted.
+    """
+    urgent = sorted(news, key=lambda item: URGENCY.index(item.topic))
     notes = [f"{missed} older notifications could not be delivered in time."] if missed else []
     if len(urgent) == 1 and not missed:
-        [one] = urgent
-        return Message(kind=one.kind, title=one.title, text=f"{one.text}\n{one.url}")
-    listed = [f"{one.title}: {one.text}"[:LONGEST_ENTRY] for one in urgent[:MOST_LISTED]]
+        [only] = urgent
+        return Message(kind=only.kind, title=only.title, text=f"{only.text}\n{only.url}")
+    listed = [f"{item.title}: {item.text}"[:LONGEST_ENTRY] for item in urgent[:MOST_LISTED]]
     if len(urgent) > MOST_LISTED:
         notes.insert(0, f"And {len(urgent) - MOST_LISTED} more.")
-    title = ", ".join(f"{count} {what}" for what, count in Counter(one.counted for one in urgent).items())
+    title = ", ".join(f"{count} {what}" for what, count in Counter(item.counted for item in urgent).items())
     return Message(
         kind=urgent[0].kind if urgent else "warning",
         title=f"provd: {title or 'missed notifications'}",

@@ -44,7 +44,7 @@ from provd.store.retry import retry_delay
 from provd.system.http_client import open_client
 
 PAUSE_SECONDS = 60.0
-"""Between two messages to a person."""
+"""The minimum time between two messages to a person."""
 SEND_SECONDS = 60.0
 
 NOTIFY = BackgroundJob(
@@ -62,20 +62,28 @@ NOTIFY = BackgroundJob(
 
 @frozen(kw_only=True)
 class Target:
+    """A recipient of notifications, with the topics that it subscribes to."""
+
     name: str
     topics: frozenset[Topic]
     url: Secret
-    """Of apprise or a webhook."""
+    """An apprise URL, or that of a webhook."""
     key: bytes | None = None
-    """Signs the requests to a webhook. None: it is an apprise URL."""
+    """The key that signs the requests to a webhook, or None for an apprise URL."""
 
 
 def read_targets(config: Config, credentials: Path | None) -> Sequence[Target]:
-    """With their secrets from files or systemd credentials. Raises `ConfigError`."""
+    """Return the configured notification targets, with their secrets from files or systemd credentials.
+
+    Raises `ConfigError`.
+    """
     return [read_target(name, section, credentials) for name, section in config.notify.items()]
 
 
 def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> Target:
+    """Build a notification target, reading its URL or webhook secret from the section, a file or a systemd
+    credential. Raises `ConfigError`.
+    """
     key, credential = None, f"notify-{name}"
     if section.webhook is None:
         url = section.url or read_credential(section.url_file, credential, credentials)
@@ -98,6 +106,8 @@ def read_target(name: str, section: NotifyTarget, credentials: Path | None) -> T
 
 
 class Notifier:
+    """Delivers the events of the activity log to all notification targets."""
+
     def __init__(self, fleet: Fleet, targets: Sequence[Target], dashboard_url: str) -> None:
         self.targets: Mapping[str, Target] = {target.name: target for target in targets}
         self._fleet = fleet
@@ -106,9 +116,9 @@ class Notifier:
         self._outboxes: dict[str, Outbox] = {}
         self._is_unsaved = False
         self.standing: Standing = tuple
-        """The layers above know the problems, and set this."""
+        """Returns the problems that exist now. The layers above know them, and set this."""
         self._works = ChangeSignal()
-        """A test succeeded: do not wait for the next attempt."""
+        """Signals that a test has succeeded, so that deliveries do not wait for their next attempt."""
         self._replaced = ChangeSignal()
         fleet.background_jobs.add(ScheduledJob(NOTIFY, subjects=lambda: self.targets))
 
@@ -120,15 +130,18 @@ class Notifier:
             self._replaced.notify()
 
     def progress(self) -> Mapping[str, Progress]:
-        """From memory, because the database may be unavailable."""
-        known = {name: one.progress for name, one in self._outboxes.items()}
+        """Return how far the delivery to each target has come, by name.
+
+        It is from memory if possible, because the database may be unavailable.
+        """
+        known = {name: outbox.progress for name, outbox in self._outboxes.items()}
         return known or self._fleet.store.read_cached(notifications.progress)
 
     @property
     def reaches_nobody(self) -> bool:
-        """Whether there are targets for alarms, and each one is overdue."""
-        standings = self._fleet.background_jobs.standings_of(NOTIFY)
-        verdicts = {one.verdict for one in standings if Topic.ATTENTION in self.targets[one.subject].topics}
+        """Whether there are targets for alerts, and the delivery to each one is overdue."""
+        jobs = self._fleet.background_jobs.standings_of(NOTIFY)
+        verdicts = {job.verdict for job in jobs if Topic.ATTENTION in self.targets[job.subject].topics}
         return verdicts == {Verdict.OVERDUE}
 
     async def serve(self) -> None:
@@ -136,7 +149,9 @@ class Notifier:
         targets = self.targets
         while True:
             replaced, before, targets = self._replaced.next(), targets, self.targets
-            self._outboxes = {name: self._outbox(one, before.get(name)) for name, one in targets.items()}
+            self._outboxes = {
+                name: self._outbox(target, before.get(name)) for name, target in targets.items()
+            }
             if self.progress():
                 await self._save()
             async with trio.open_nursery() as nursery:
@@ -163,7 +178,12 @@ class Notifier:
         self._works.notify()
 
     def _outbox(self, target: Target, before: Target | None) -> Outbox:
-        """Other topics begin now, unless something is undelivered. Another URL may be another person."""
+        """Return the outbox for a target: the existing one if it is the same as `before`, else a new one that
+        continues its progress.
+
+        Other topics begin now, unless something is undelivered. Another URL may be another person, so it gets
+        the existing problems again.
+        """
         if target == before and target.name in self._outboxes:
             return self._outboxes[target.name]
         topics = frozenset(map(str, target.topics))
@@ -180,6 +200,7 @@ class Notifier:
         )
 
     async def _serve_target(self, target: Target) -> None:
+        """Deliver the outbox of one target until cancelled, retrying failures with growing pauses."""
         outbox, attempts = self._outboxes[target.name], 0
         while True:
             changed, works = self._fleet.news_signal.next(), self._works.next()
@@ -207,7 +228,10 @@ class Notifier:
                 await works.wait()
 
     async def _deliver(self, target: Target, batch: Batch) -> None:
-        """Raises `NotificationFailed`."""
+        """Send a batch to the target: as one apprise message, or its first event as a webhook request.
+
+        Raises `NotificationFailed`.
+        """
         url = self._dashboard_url
         news = self._fleet.store.read(
             lambda db: [
@@ -222,6 +246,10 @@ class Notifier:
                 await post(target, _message_id(news[0].line), document_of(news[0]))
 
     async def _note_success(self, outbox: Outbox) -> None:
+        """Save that a delivery has succeeded, and report it to the background job.
+
+        If it had failed before, log that it works again.
+        """
         before = outbox.progress
         outbox.progress = evolve(before, delivered_at=now(), error="")
         message = f"notifications to {before.target} work again"
@@ -231,7 +259,10 @@ class Notifier:
         await self._fleet.background_jobs.report(NOTIFY, before.target)
 
     async def _note_failure(self, outbox: Outbox, error: str, pause: float) -> None:
-        """Each error is logged once."""
+        """Save that a delivery has failed, and report it to the background job.
+
+        The same error is logged only once.
+        """
         name = outbox.progress.target
         if outbox.progress.error != error:
             outbox.progress = evolve(outbox.progress, error=error)
@@ -242,8 +273,11 @@ class Notifier:
         await self._fleet.background_jobs.report(NOTIFY, name, error=error)
 
     async def _save(self, note: NewActivity | None = None) -> None:
-        """Deliveries go on while the database is unavailable."""
-        targets = [one.progress for one in self._outboxes.values()]
+        """Save the progress of all targets, and log `note`.
+
+        If the database is unavailable, deliveries go on and it is saved later.
+        """
+        targets = [outbox.progress for outbox in self._outboxes.values()]
 
         def write(change: Change) -> None:
             notifications.replace_progress(change.db, targets)
@@ -258,13 +292,17 @@ class Notifier:
 
 
 def _dated(news: News) -> News:
+    """Return the item with its date added to the title if it is from the log and at least a day old."""
     if news.id and now() - news.at >= OLDEST:
         return evolve(news, title=f"{news.title} ({news.at:%Y-%m-%d})")
     return news
 
 
 def _message_id(line: Activity) -> str:
-    """It stays the same in further attempts. A restored database may use the number of a row again."""
+    """Return the webhook message ID for an activity row. It stays the same in further attempts.
+
+    It includes the time, because a restored database may use the number of a row again.
+    """
     if line.id and not line.concern:
         return f"event_{line.id}_{line.at.timestamp():.0f}"
     return f"event_{hashlib.sha256(identity(line).encode()).hexdigest()[:24]}"
@@ -272,6 +310,7 @@ def _message_id(line: Activity) -> str:
 
 @contextmanager
 def deadline() -> Iterator[None]:
+    """Limit the block to `SEND_SECONDS`, and raise `NotificationFailed` if it takes longer."""
     try:
         with trio.fail_after(SEND_SECONDS):
             yield
@@ -284,12 +323,14 @@ def operation_of(db: Db, operation_id: OperationId | None) -> Operation | None:
 
 
 async def post(target: Target, message_id: str, document: Mapping[str, object]) -> None:
+    """Send the document to a webhook target as signed JSON. Raises `NotificationFailed`."""
     assert target.key is not None, "it is a webhook"
     async with open_client() as client:
         await webhook.send(client, target.url, target.key, message_id, json.dumps(document).encode())
 
 
 def document_of(news: News) -> Mapping[str, object]:
+    """Return the JSON payload of the webhook request for an event."""
     return {
         "type": news.event,
         "timestamp": timestamp(news.at),
@@ -307,6 +348,9 @@ def document_of(news: News) -> Mapping[str, object]:
 
 
 def _alert_of(line: Activity) -> Mapping[str, str] | None:
+    """Return the alert's part of a webhook payload: its ID, name and subject, and whether it began, got worse
+    or ended. Return None if the row is about no alert.
+    """
     name, _, subject = line.concern.partition(":")
     change = "ended" if line.event in ENDS else "worse" if line.event == Event.CONCERN_WORSE else "began"
     return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None

@@ -18,11 +18,11 @@ from provd.store.host_changes import Fleet
 from provd.store.monitoring.notifications import Progress
 
 OLDEST = timedelta(days=1)
-"""After this time, people get only the number of the events that expire."""
+"""The age after which people get only the number of the events that expire."""
 ROWS_AT_ONCE = 100
 
 Standing = Callable[[], Sequence[NewActivity]]
-"""The problems that exist now."""
+"""A function that returns the problems that exist now."""
 
 
 @frozen(kw_only=True)
@@ -39,16 +39,23 @@ class Batch:
 
 @define(kw_only=True, eq=False)
 class Outbox:
+    """The events that one notification target has not received yet."""
+
     fleet: Fleet
     one_by_one: bool
     progress: Progress
     _from_memory: frozenset[str] = field(init=False, default=frozenset())
     """The rows that were delivered before the database had them."""
     _named: set[str] = field(init=False, factory=set)
-    """The concerns that it has received since it is behind."""
+    """The IDs of the alerts that the target has received since it fell behind."""
     _behind_since: datetime | None = field(init=False, default=None)
 
     def next(self, standing: Standing) -> Batch:
+        """Return the next batch to deliver, without removing it.
+
+        It has new rows of the activity log, then rows that are only in memory, then the `standing` problems
+        if the target is behind.
+        """
         events = [event for event, topic in TOPICS.items() if topic in self.progress.topics]
         read, start, at = self.fleet.store.read, self.progress.last_id, now()
         _, newest = read(activity.bounds)
@@ -59,6 +66,7 @@ class Outbox:
         expired, last_id, from_memory = 0, start, set(self._from_memory)
 
         def batch(*, is_last: bool = False) -> Batch:
+            """Return a batch of the rows collected so far. `is_last` says that nothing more is waiting."""
             return Batch(
                 lines=lines,
                 expired=expired,
@@ -68,8 +76,8 @@ class Outbox:
                 from_memory=frozenset(from_memory),
             )
 
-        unwritten = [self.fleet.preview(*one) for one in self.fleet.unwritten if one[0].event in events]
-        in_memory = {identity(one) for one in unwritten}
+        unwritten = [self.fleet.preview(*entry) for entry in self.fleet.unwritten if entry[0].event in events]
+        in_memory = {identity(row) for row in unwritten}
         for row in rows:
             if self._is_full(lines):
                 return batch()
@@ -101,12 +109,13 @@ class Outbox:
         return batch(is_last=True)
 
     def notice_gap(self) -> None:
-        """The log may have been pruned while the target did not work."""
+        """Mark a failing target as behind if rows that it has not received were pruned from the log."""
         old = self.progress
         if old.error and self.fleet.store.read(lambda db: activity.has_gap(db, old.last_id)):
             self.progress = evolve(old, is_behind=True)
 
     def remove(self, batch: Batch) -> None:
+        """Advance the outbox past a batch that was delivered."""
         self.progress = evolve(self.progress, last_id=batch.last_id, is_behind=batch.is_behind)
         self._from_memory = batch.from_memory
         self._named = _named_after(self._named if not batch.expired else set(), batch.lines)
@@ -114,18 +123,24 @@ class Outbox:
             self._named, self._behind_since = set(), None
 
     def _is_full(self, lines: Sequence[Activity]) -> bool:
-        """A message names each problem. Only successes are merely counted."""
+        """Whether a batch can take no more rows: one for a webhook, `MOST_LISTED` problems for a message.
+
+        A message names each problem. Only successes are merely counted.
+        """
         if self.one_by_one:
             return bool(lines)
-        return sum(TOPICS[Event(one.event)] is not Topic.READY for one in lines) >= MOST_LISTED
+        return sum(TOPICS[Event(line.event)] is not Topic.READY for line in lines) >= MOST_LISTED
 
 
 def identity(line: Activity) -> str:
-    """It is the same before and after the row is written."""
+    """Return a key for an activity row that is the same before and after it is written to the database."""
     return f"{line.event} {line.at.timestamp():.3f} {line.concern or line.message}"
 
 
 def _named_after(named: set[str], lines: Sequence[Activity]) -> set[str]:
-    """The concerns whose last news is that they exist."""
-    exists = dict.fromkeys(named, True) | {one.concern: one.event not in ENDS for one in lines}
-    return {concern for concern, still in exists.items() if still}
+    """Return the IDs of the alerts that a target knows as active after it receives `lines`.
+
+    `named` are those that it knew before.
+    """
+    exists = dict.fromkeys(named, True) | {line.concern: line.event not in ENDS for line in lines}
+    return {alert_id for alert_id, still in exists.items() if still}

@@ -1,4 +1,4 @@
-"""Reports pending updates: one message for all members, once for each package, at most once a day."""
+"""Reports pending updates: one message for all nodes, once for each package, at most once a day."""
 
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -19,7 +19,7 @@ from provd.store.updates import announced_packages, rollouts
 from provd.store.updates import pending as updates
 
 EVERY = 300.0
-"""Longer than a member may take to answer."""
+"""Seconds between two checks. It is longer than a node may take to answer."""
 PAUSE = timedelta(days=1)
 
 ANNOUNCING = BackgroundJob(
@@ -30,13 +30,16 @@ ANNOUNCING = BackgroundJob(
 )
 
 Pending = Mapping[str, Sequence[Package]]
-"""By host name, without the members that have none."""
+"""The pending packages by host name, without the nodes that have none."""
 
 
 async def serve(
     fleet: Fleet, members: Callable[[], Sequence[Host]], clock: Callable[[], datetime] = now
 ) -> None:
-    """Until cancelled. Members answer one by one, so only what two looks in a row have found is reported."""
+    """Announce new pending updates of the nodes until cancelled.
+
+    Nodes answer one by one, so only what two checks in a row have found is reported.
+    """
     before: Pending = {}
     while True:
         pending = fleet.store.read(partial(_pending, members()))
@@ -48,27 +51,33 @@ async def serve(
 
 
 def announcement(pending: Pending, announced: frozenset[str], last: datetime | None, at: datetime) -> str:
-    """Empty: none is due. `last` is the time of the one before."""
+    """Return the message about pending updates, or an empty text if nothing is new or the `last` one was less
+    than a day ago.
+    """
     if _versions(pending) <= announced or (last is not None and abs(at - last) < PAUSE):
         return ""
-    members = ", ".join(f"{name} has {counted(packages, 'update')}" for name, packages in pending.items())
-    new = sorted({one.partition("=")[0] for one in _versions(pending) - announced})
-    return f"{members}. New: {listed(new)}"
+    counts = ", ".join(f"{name} has {counted(packages, 'update')}" for name, packages in pending.items())
+    new = sorted({version.partition("=")[0] for version in _versions(pending) - announced})
+    return f"{counts}. New: {listed(new)}"
 
 
 def _versions(pending: Pending) -> frozenset[str]:
-    return frozenset(f"{one.name}={one.new}" for packages in pending.values() for one in packages)
+    """Return all pending packages as `name=version`."""
+    return frozenset(f"{package.name}={package.new}" for packages in pending.values() for package in packages)
 
 
-def _pending(members: Sequence[Host], db: Db) -> Pending:
-    """Nothing while an update runs."""
-    renewal = rollouts.latest(db)
-    is_rolling = renewal and renewal.active and not renewal.paused and renewal.kind is Kind.UPDATE
-    if is_rolling or any(one.kind is Kind.UPDATE for one in operations.active(db)):
+def _pending(nodes: Sequence[Host], db: Db) -> Pending:
+    """Return the pending packages of each node that has some, by host name.
+
+    It is empty while an update runs.
+    """
+    rollout = rollouts.latest(db)
+    is_rolling = rollout and rollout.active and not rollout.paused and rollout.kind is Kind.UPDATE
+    if is_rolling or any(operation.kind is Kind.UPDATE for operation in operations.active(db)):
         return {}
     return {
         host.hostname: report.updates.packages
-        for host in members
+        for host in nodes
         if (report := updates.report_of(db, host.id))
         and isinstance(report.updates, Updates)
         and report.updates.packages
@@ -76,9 +85,13 @@ def _pending(members: Sequence[Host], db: Db) -> Pending:
 
 
 def _due(pending: Pending, at: datetime, db: Db) -> str:
+    """Return the message about pending updates if one is due, according to what the database has as
+    announced, else an empty text.
+    """
     return announcement(pending, announced_packages.everything(db), announced_packages.last_time(db), at)
 
 
 def _announce(pending: Pending, message: str, at: datetime, change: Change) -> None:
+    """Record the pending packages as announced, and log the message so that it is notified."""
     announced_packages.add(change.db, _versions(pending), at)
     change.note(NewActivity(event=Event.CLUSTER_UPDATES_PENDING, message=message))

@@ -1,4 +1,4 @@
-"""Adds what an update or a restart has changed to the notification about its end."""
+"""Adds what an update or a reboot has changed to the notification about its end."""
 
 from collections.abc import Sequence
 from itertools import accumulate
@@ -14,12 +14,15 @@ from provd.store.database import Db
 from provd.store.updates import history, results
 
 LONGEST_LIST = 1200
-"""Characters. Discord accepts 2000 in a message."""
+"""The most characters in the list of results. Discord accepts 2000 in a message."""
 
 _ROLLOUT_ENDS = (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_SCHEDULE_FAILED, Event.CLUSTER_SCHEDULE_UNFINISHED)
 
 
 def with_result(db: Db, news: News) -> News:
+    """Return the item with the results appended to its text if it is about the end of an update, a reboot or
+    a rollout.
+    """
     number, lines = news.line.operation_id, []
     if news.event in (Event.OPERATION_DONE, Event.OPERATION_FAILED) and number is not None:
         if operations.get(db, number).kind in RECORDED_KINDS:
@@ -30,11 +33,17 @@ def with_result(db: Db, news: News) -> News:
 
 
 def _listed(attempts: Sequence[Attempt]) -> list[str]:
-    """A guest that is not back comes first, so that it is not cut off."""
+    """Return one line with the result of each host, up to `LONGEST_LIST` characters, and a count of the rest.
+
+    A host with a guest that is not back comes first, so that it is not cut off.
+    """
 
     def are_back(attempt: Attempt) -> bool:
-        return all(one.interruption is not Interruption.NOT_BACK for one in attempt.result.guests or ())
+        """Whether no guest has stayed down after this attempt."""
+        return all(guest.interruption is not Interruption.NOT_BACK for guest in attempt.result.guests or ())
 
-    lines = [f"{one.operation.hostname}: {one.summary}." for one in sorted(attempts, key=are_back)]
+    lines = [
+        f"{attempt.operation.hostname}: {attempt.summary}." for attempt in sorted(attempts, key=are_back)
+    ]
     count = sum(length <= LONGEST_LIST for length in accumulate(map(len, lines)))
     return lines if count == len(lines) else [*lines[:count], f"And {len(lines) - count} more."]

@@ -15,7 +15,7 @@ KEY_BYTES = range(24, 65)
 
 
 def parse_key(secret: Secret) -> bytes:
-    """Raises `Invalid`."""
+    """Decode a webhook's signing key. Raises `Invalid` unless it is 24 to 64 bytes in base64."""
     try:
         key = base64.b64decode(secret.reveal().removeprefix(PREFIX), validate=True)
     except (binascii.Error, ValueError):
@@ -28,12 +28,18 @@ def parse_key(secret: Secret) -> bytes:
 
 
 def signature(key: bytes, message_id: str, timestamp: int, body: bytes) -> str:
+    """Return the Standard Webhooks signature of a message: `v1,` and the HMAC-SHA256 of ID, timestamp and
+    body in base64.
+    """
     signed = b".".join([message_id.encode(), str(timestamp).encode(), body])
     return f"v1,{base64.b64encode(hmac.digest(key, signed, hashlib.sha256)).decode()}"
 
 
 async def send(client: AsyncClient, url: Secret, key: bytes, message_id: str, body: bytes) -> None:
-    """A repeated message has the same id, so that the receiver can ignore it. Raises `NotificationFailed`."""
+    """POST a signed JSON body to a webhook. Raises `NotificationFailed`.
+
+    A repeated message has the same ID, so that the receiver can ignore it.
+    """
     timestamp = int(clock.time())
     headers = {
         "Content-Type": "application/json",
