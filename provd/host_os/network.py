@@ -1,6 +1,6 @@
-"""Changes the network of a host, and takes the change back unless provd reaches the host afterwards.
+"""Changes the network of a host, and rolls the change back unless provd reaches the host afterwards.
 
-Until then, the host has its old file on disk, so a restart brings the old network back too.
+Until then, the host has its old file on disk, so a reboot brings the old network back too.
 """
 
 from collections.abc import Sequence
@@ -88,7 +88,10 @@ _READ = 'cat "${PROVD_ROOT:-}/etc/network/interfaces"'
 
 
 async def read_management(run: Run) -> Management:
-    """Raises `ProfileFailed`."""
+    """Read the management address and gateway from the host's /etc/network/interfaces.
+
+    Raises `ProfileFailed` if the file has none.
+    """
     done = await run(shell(_READ))
     try:
         return find_management(done.stdout)
@@ -97,7 +100,10 @@ async def read_management(run: Run) -> Management:
 
 
 async def check_network(run: Run, interfaces: Sequence[Interface]) -> str:
-    """Check the network without changing it. Raises `ProfileFailed` if `set_up_network` would change it."""
+    """Verify that the host's network file already matches `interfaces`, and return an empty text.
+
+    It changes nothing. Raises `ProfileFailed` if `set_up_network` would change the file.
+    """
     present, management = (await run(shell(_READ))).stdout, await read_management(run)
     try:
         if present == interfaces_file(interfaces, management):
@@ -108,7 +114,10 @@ async def check_network(run: Run, interfaces: Sequence[Interface]) -> str:
 
 
 async def set_up_network(run: Run, interfaces: Sequence[Interface], *, seconds: int = TRIAL_SECONDS) -> str:
-    """Returns the interfaces, or nothing if they are as wanted. Raises `ProfileFailed`."""
+    """Apply the network of a profile, with a rollback unless provd reaches the host within `seconds`.
+
+    Returns the names of the interfaces, or an empty text if nothing had to change. Raises `ProfileFailed`.
+    """
     try:
         wanted = interfaces_file(interfaces, await read_management(run))
     except Invalid as exc:
@@ -125,11 +134,14 @@ async def try_network(
     there: Run | None = None,
     seconds: int = TRIAL_SECONDS,
 ) -> bool:
-    """Replace /etc/network/interfaces. Returns whether it was different. Raises `ProfileFailed`.
+    """Apply `wanted` as /etc/network/interfaces, and keep it only if provd then reaches the host.
 
-    A file that has worked before can have harmless errors, such as a removed card. With `sufficient`,
-    errors count only if one of these interfaces is missing. If the file has another address, `there` reaches
-    the host only at that one, and `run` at both.
+    Returns whether the file was different. Raises `ProfileFailed` if the host has rolled it back, which it
+    does after `seconds`.
+
+    A file that has worked before can have harmless errors, such as a removed NIC. With `sufficient`, errors
+    count only if one of these interfaces is missing. If the file has another address, `there` reaches the
+    host only at that one, and `run` at both.
     """
     if await run_script(run, _START, str(seconds), *sufficient, stdin=wanted):
         return False

@@ -1,4 +1,4 @@
-"""Reads what works on a member, so that provd can tell what an update or a restart has broken."""
+"""Reads what works on a node, so that provd can tell what an update or a reboot has broken."""
 
 import re
 from importlib.resources import files
@@ -18,19 +18,23 @@ AUDIT_COMMAND = shell(HEAD + "dpkg --audit || [ $? = 1 ]")
 
 
 def running_command() -> str:
+    """Return the shell command that reports what runs on a node, for `parse_running`."""
     return shell(HEAD + FUNCTIONS + _SCRIPT)
 
 
 def parse_running(done: Completed) -> Running:
-    """Raises `ClusterFailed`."""
-    found = named_facts(done)
+    """Parse the output of `running_command`: the node's boot ID, and what runs or has stopped there.
+
+    Raises `ClusterFailed` if the command failed or its output is incomplete.
+    """
+    facts = named_facts(done)
 
     def texts(fact: str) -> tuple[str, ...]:
-        return tuple(map(one_line, found[fact]))
+        return tuple(map(one_line, facts[fact]))
 
     stops = (line.partition(" ") for line in texts("stop"))
     return Running(
-        boot_id="".join(found["boot"]),
+        boot_id="".join(facts["boot"]),
         stopped=texts("stopped"),
         working=texts("working"),
         services=texts("service"),
@@ -41,7 +45,10 @@ def parse_running(done: Completed) -> Running:
 
 
 def parse_unfinished(done: Completed) -> list[str]:
-    """Return the packages that `AUDIT_COMMAND` lists. Raises `ClusterFailed`."""
+    """Return the packages that dpkg has not finished, from the output of `AUDIT_COMMAND`.
+
+    Raises `ClusterFailed` if the command failed.
+    """
     if done.exit_status != 0:
         raise ClusterFailed(f"dpkg --audit failed: {done.last_lines}")
     return [one_line(name) for name in re.findall(r"(?m)^ (\S+)", done.stdout)]

@@ -20,8 +20,8 @@ class Run(Protocol):
     def __call__(self, command: str, stdin: bytes = b"", /) -> Awaitable[Completed]: ...
 
 
-# `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd restarts a host before it joins.
-# After `until_done NAME`, a change counts as new until the script has succeeded once.
+# `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd reboots a host before it joins. After
+# `until_done NAME`, a change counts as new until the script has succeeded once.
 HELPERS = """\
 r="${PROVD_ROOT:-}"
 umask 022
@@ -110,7 +110,7 @@ update-grub >&2 || exit
 echo "$*"
 """
 
-# The drivers of graphics and sound cards wait for vfio-pci, which takes these devices first.
+# The drivers of GPUs and sound cards wait for vfio-pci, which takes these devices first.
 PASSTHROUGH = """\
 until_done passthrough
 file="$r/etc/modprobe.d/provd-passthrough.conf"
@@ -179,7 +179,7 @@ put "$conf"
 [ -z "$changed" ] || echo "$*"
 """
 
-# authorized_keys of a member is the same file on all members. authorized_keys2 belongs to this host.
+# authorized_keys is the same file on all nodes of a cluster. authorized_keys2 belongs to this host.
 SSH_KEYS = """\
 keys="$r/root/.ssh/authorized_keys2"
 umask 077
@@ -196,7 +196,10 @@ put "$keys"
 
 
 async def run_script(run: Run, script: str, *values: str, stdin: bytes = b"", limit: int = 200) -> str:
-    """Returns what it printed. Raises `ProfileFailed`."""
+    """Run a shell script on the host, with `HELPERS` defined and `values` as its arguments.
+
+    Returns its output as one line, cut to `limit` characters. Raises `ProfileFailed` if it fails.
+    """
     done = await run(shell(HELPERS + script, *values), stdin)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
@@ -204,7 +207,7 @@ async def run_script(run: Run, script: str, *values: str, stdin: bytes = b"", li
 
 
 def cause(done: Completed) -> str:
-    """The errors of apt, or the last line."""
+    """Return why a command failed, as one line: apt's errors, the last line of stderr, or the exit status."""
     lines = [line.strip() for line in done.stderr.splitlines() if line.strip()]
     lines = [line for line in lines if not line.startswith("dmesg(1) ")]  # mount adds this hint to its error.
     errors = [line.removeprefix("E: ") for line in lines if line.startswith("E: ")]

@@ -1,1 +1,5 @@
-"""Updates of running members: what apt plans, the installation, and the restart."""
+"""Runs apt on a node: reads and checks what it plans, downloads and installs it, and caps its versions.
+
+The update operation and rollouts are in `provd.updates`. Restoring the packages of an old system is in
+`provd.host_os.restore.apt`.
+"""

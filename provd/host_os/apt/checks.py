@@ -1,4 +1,4 @@
-"""Whether provd may install what apt plans. Pure functions of what the member has reported."""
+"""Checks whether provd may install what apt plans. Pure functions of what the node has reported."""
 
 import re
 from collections import Counter
@@ -16,19 +16,22 @@ RELEASES = {
     "base-files": "Debian",
     "ceph-base": "Ceph",
 }
-"""The major version of each package is the release of a product."""
+"""The product whose release is the major version of each package."""
 
 FINISH_PACKAGES = (
     "Unless apt still runs on the node, run `dpkg --configure -a` there, and then "
     "`apt-get -f install --no-remove`, even if the first fails. If `dpkg --audit` still lists a package, "
     "run `apt-get install --reinstall --no-remove PACKAGE`."
 )
-"""dpkg installs no missing dependency, and only a reinstallation repairs a half-unpacked package."""
+"""Advice for unfinished packages.
+
+dpkg installs no missing dependency, and only a reinstallation repairs a half-unpacked package.
+"""
 
 RESERVE = 512 << 20
 """Bytes that must stay free. dpkg unpacks each file beside the old one, and /etc/pve needs the same disk."""
 KERNEL_BYTES = 160 << 20
-"""In /boot, for a kernel with its initramfs."""
+"""The bytes that a kernel with its initramfs needs in /boot."""
 
 PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
 REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
@@ -37,18 +40,20 @@ _NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the 
 
 
 def check_updates(name: str, found: Updates) -> list[Check]:
-    checks = [_repositories(name, found), *_plan(name, found)]
-    return [*checks, _space(name, found)] if found.packages else checks
+    """Check the repositories of the node `name`, apt's plan, and the disk space if there are updates."""
+    checks = [_check_repositories(name, found), *_plan(name, found)]
+    return [*checks, _check_space(name, found)] if found.packages else checks
 
 
 def check_obstacle(name: str, found: Updates) -> Check:
-    """For a member that has one."""
+    """Return the check that explains why the node `name` cannot get its updates. It must have an obstacle."""
     if found.obstacle is Obstacle.NO_REPOSITORY:
         return _no_repository(name)
-    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _repositories(name, found)
+    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _check_repositories(name, found)
 
 
 def _no_repository(name: str) -> Check:
+    """Return the warning that a node has no repository of Proxmox VE."""
     return warning(
         "repositories",
         f"{name} has no repository of Proxmox VE, so it only gets other updates.",
@@ -56,46 +61,49 @@ def _no_repository(name: str) -> Check:
     )
 
 
-def _repositories(name: str, found: Updates) -> Check:
-    if errors := "; ".join(found.repository_errors):
+def _check_repositories(name: str, updates: Updates) -> Check:
+    """Check that a node's repositories answer, fit its Debian release, and include one of Proxmox VE."""
+    if errors := "; ".join(updates.repository_errors):
         advice = f"Correct or disable it. {REPOSITORIES}"
-        if found.obstacle is Obstacle.SUBSCRIPTION:
+        if updates.obstacle is Obstacle.SUBSCRIPTION:
             advice = (
                 "The enterprise repository needs a subscription. Enter its key, or disable each enterprise "
                 f"repository and add No-Subscription. {REPOSITORIES}"
             )
-        elif any(map(_NO_NETWORK.search, found.repository_errors)):
+        elif any(map(_NO_NETWORK.search, updates.repository_errors)):
             advice = (
                 f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
                 f"first. If both work, correct the address of the repository. {REPOSITORIES}"
             )
         return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)
-    if found.other_releases and not found.codename:
+    if updates.other_releases and not updates.codename:
         return warning(
             "repositories",
             f"provd could not read which release of Debian {name} runs, so it cannot tell whether these "
-            f"repositories fit: {listed(found.other_releases)}.",
+            f"repositories fit: {listed(updates.other_releases)}.",
             advice="Check VERSION_CODENAME in /etc/os-release.",
         )
-    if found.other_releases:
+    if updates.other_releases:
         return warning(
             "repositories",
-            f"{name} runs Debian {found.codename}, but has a repository for another release: "
-            f"{listed(found.other_releases)}.",
-            advice=f"Change it to {found.codename}, or its packages get no suitable updates. {REPOSITORIES}",
+            f"{name} runs Debian {updates.codename}, but has a repository for another release: "
+            f"{listed(updates.other_releases)}.",
+            advice=f"Change it to {updates.codename}, or its packages get no suitable updates. "
+            f"{REPOSITORIES}",
         )
-    if not found.has_pve_repository:
+    if not updates.has_pve_repository:
         return _no_repository(name)
     return ok("repositories", f"All repositories of {name} answer.")
 
 
-def _plan(name: str, found: Updates) -> Iterator[Check]:
-    if errors := "; ".join(found.apt_errors):
-        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(found))
+def _plan(name: str, updates: Updates) -> Iterator[Check]:
+    """Yield the checks of apt's plan: errors, removed packages, a new major release, and held packages."""
+    if errors := "; ".join(updates.apt_errors):
+        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(updates))
         return
-    removed = [one.name for one in found.packages if not one.new]
-    evidence = ", ".join(str(one) for one in found.packages if one.new)
-    if lost := ", ".join(one for one in removed if one in ESSENTIAL):
+    removed = [package.name for package in updates.packages if not package.new]
+    evidence = ", ".join(str(package) for package in updates.packages if package.new)
+    if lost := ", ".join(package for package in removed if package in ESSENTIAL):
         yield impossible(
             "packages",
             f"The update would remove {lost} from {name}.",
@@ -104,25 +112,30 @@ def _plan(name: str, found: Updates) -> Iterator[Check]:
         )
     elif removed:
         yield warning("packages", f"The update removes {', '.join(removed)} from {name}.", evidence)
-    elif found.packages:
+    elif updates.packages:
         yield ok("packages", f"The update removes no package from {name}.", evidence)
-    if major := next((one for one in found.packages if one.name in RELEASES and one.changes_major), None):
+    if major := next(
+        (package for package in updates.packages if package.name in RELEASES and package.changes_major), None
+    ):
         product = RELEASES[major.name]
         yield impossible(
             "release",
             f"The update would change the major release of {product} on {name}: {major}.",
             advice=f"Follow the upgrade guide of {product}, or go back to the repositories of this release.",
         )
-    if found.held_back:
+    if updates.held_back:
         yield warning(
             "held back",
-            f"apt holds back {found.held_back} of the packages of {name}.",
+            f"apt holds back {updates.held_back} of the packages of {name}.",
             advice="`apt list --upgradable` on it names them.",
         )
 
 
 def apt_advice(found: Updates) -> str:
-    older = ", ".join(str(one) for one in found.packages if one.is_downgrade)
+    """Return advice for a node on which apt fails: for a downgrade, a half-purged kernel or unfinished
+    packages.
+    """
+    older = ", ".join(str(package) for package in found.packages if package.is_downgrade)
     if older and not found.is_unfinished:
         return (
             f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
@@ -133,17 +146,18 @@ def apt_advice(found: Updates) -> str:
     return FINISH_PACKAGES
 
 
-def _space(name: str, found: Updates) -> Check:
-    places = {one.path: one for one in found.space}
-    kernels = sum(one.is_kernel for one in found.packages)
-    wanted = {PACKAGES: found.growth + RESERVE, CACHE: found.download, BOOT: kernels * KERNEL_BYTES}
+def _check_space(name: str, updates: Updates) -> Check:
+    """Check that a node has space for the update in /usr, apt's cache, /boot and on its boot partitions."""
+    places = {place.path: place for place in updates.space}
+    kernels = sum(package.is_kernel for package in updates.packages)
+    wanted = {PACKAGES: updates.growth + RESERVE, CACHE: updates.download, BOOT: kernels * KERNEL_BYTES}
     needed: Counter[str] = Counter()
     for path, count in wanted.items():
         if path in places:
             needed[places[path].filesystem] += count
         elif count:
             return unknown("disk space", f"{name} did not report the free space in {path}.")
-    for place in found.space:
+    for place in updates.space:
         if place.free < needed[place.filesystem]:
             return impossible(
                 "disk space",
@@ -154,8 +168,8 @@ def _space(name: str, found: Updates) -> Check:
             )
     # proxmox-boot-tool copies each new kernel before it removes an old one. These partitions are small, so
     # the estimate is the running kernel and a quarter.
-    copies = bool(kernels) * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
-    if full := next((one for one in found.boot_partitions if one.free < copies), None):
+    copies = bool(kernels) * (updates.kernel_bytes * 5 // 4 or KERNEL_BYTES)
+    if full := next((partition for partition in updates.boot_partitions if partition.free < copies), None):
         return impossible(
             "disk space",
             f"{name} has {size(full.free)} free on the boot partition {full.path}, but the update needs "

@@ -1,4 +1,4 @@
-"""Shell commands that update and restart a member. All of them can be repeated.
+"""Shell commands that update and reboot a node. All of them can be repeated.
 
 PROVD_ROOT is a prefix for paths, so that tests can run them in a directory. On a real node it is empty.
 """
@@ -12,7 +12,7 @@ from provd.proxmox.read.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 NOT_STARTED = 3
-"""Exit status of `log_command`."""
+"""The exit status of `log_command` if the run has not begun."""
 LINES_AT_ONCE = 200
 LOCK_SECONDS = 600
 """How long apt waits for another apt."""
@@ -65,7 +65,7 @@ setsid sh -c "$job" provd-update "$d" "$@" >>"$d/log" 2>&1 </dev/null &
 echo $! >"$d/pid"
 """
 
-# It waits a moment for news. The first line is `running`, `lost`, or the exit status.
+# It waits a moment for new output. The first line is `running`, `lost`, or the exit status.
 _LOG = f"""\
 d="$r/run/$1" tries="$3"
 [ -e "$d/log" ] || exit {NOT_STARTED}
@@ -103,43 +103,61 @@ _RESTART = f"""\
 
 
 def read_command(*, refresh: bool, limited: bool = False) -> str:
-    """Print what apt plans. `refresh`: download the package lists first. `limited`: obey the ceiling."""
+    """Return the shell command that prints a node's pending updates and kernels, for `parse_updates`.
+
+    With `refresh`, it downloads the package lists first. With `limited`, apt obeys the version cap.
+    """
     return shell(_head(limited) + FUNCTIONS + LOADER + LIST_KERNELS + _READ, "refresh" if refresh else "")
 
 
 def start_command(run: str, digest: str, *, needs_restart: bool, limited: bool = False) -> str:
-    """Begin to install the plan with this digest, unless `run` has begun already."""
+    """Return the shell command that starts the upgrade in the background, unless `run` has begun already.
+
+    The upgrade fails unless apt's plan still has this `digest`. With `needs_restart`, it marks the node for a
+    reboot. With `limited`, apt obeys the version cap.
+    """
     return detach_command(run, _INSTALL, digest, "restart" if needs_restart else "", limited=limited)
 
 
 def detach_command(run: str, job: str, *words: str, limited: bool = False) -> str:
-    """Begin the script `job`, unless `run` has begun. Its first argument is the directory for `status`."""
+    """Return the shell command that starts the script `job` in the background, unless `run` has begun.
+
+    The script's arguments are the directory for its file `status`, and then `words`.
+    """
     return shell(_head(limited) + _START, directory_of(run), job, *words)
 
 
 def log_command(run: str, after: int, *, wait: bool = True) -> str:
-    """Print the state of `run`, and its next complete lines."""
+    """Return the shell command that prints the state of `run`, and its log lines after the first `after`.
+
+    With `wait`, it waits up to 5 seconds for a new line.
+    """
     return shell(HEAD + _LOG, directory_of(run), str(after), "25" if wait else "0")
 
 
 def summary_command(run: str) -> str:
-    """Print the errors of `run`, and the configuration files that dpkg has kept."""
+    """Return the shell command that prints the errors of `run` and the configuration files that dpkg kept."""
     return shell(HEAD + _SUMMARY, directory_of(run))
 
 
 def idle_command() -> str:
-    """Fails while packages are being installed, by whomever."""
+    """Return the shell command that fails while provd or anyone else installs packages on the node."""
     return shell(HEAD + _IDLE)
 
 
 def restart_command(boot_id: str) -> str:
-    """Restart the member, unless it has restarted since that boot. Fails like `idle_command`."""
+    """Return the shell command that reboots the node, unless it has rebooted since the boot with this ID.
+
+    It fails while packages are being installed, like `idle_command`.
+    """
     return shell(HEAD + _RESTART, boot_id)
 
 
 def _head(limited: bool) -> str:
+    """Return the preamble of a script. With `limited`, it makes apt use the pins of the version cap."""
     return f'{HEAD}export PROVD_PINS="$r{PINS}"\n' if limited else HEAD
 
 
 def directory_of(run: str) -> str:
+    """Return the name of the directory in /run that has the log and status of a background run."""
     return f"provd-update-{run}"

@@ -12,11 +12,17 @@ _SCRIPT = HEAD + files(__package__).joinpath("download.sh").read_text()
 
 
 async def begin(run: Run) -> None:
-    """No-op while one runs. apt skips what it has already."""
+    """Start to download a node's pending packages in the background, unless a download runs already.
+
+    apt skips the packages that it has.
+    """
     named_facts(await run(shell(_SCRIPT, "begin")))
 
 
 async def outcome(run: Run) -> str | None:
-    """apt's errors. None: it still runs after some seconds."""
-    found = named_facts(await run(shell(_SCRIPT, "state")))
-    return None if found["busy"] else "; ".join(one_line(line, 300).rstrip(".") for line in found["error"])
+    """Wait up to 5 seconds for the download to end. Returns apt's errors, or an empty text on success.
+
+    Returns None if it still runs.
+    """
+    facts = named_facts(await run(shell(_SCRIPT, "state")))
+    return None if facts["busy"] else "; ".join(one_line(line, 300).rstrip(".") for line in facts["error"])

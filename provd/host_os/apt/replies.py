@@ -16,7 +16,10 @@ _INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
 _REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")
 _SIZE = r"([\d.,]+) ?([kMGTP]?)B"
 _SUITE = re.compile(r"(stretch|buster|bullseye|bookworm|trixie|forky|duke|sid)(?:[-/]\S*)? (\S+)")
-"""Names like `stable` do not count: most repositories of other vendors use them for all releases."""
+"""Matches a repository for a named Debian release.
+
+Names like `stable` do not count: most repositories of other vendors use them for all releases.
+"""
 MOST_ERRORS = 5
 
 
@@ -30,42 +33,44 @@ class Log:
 
 
 def parse_updates(done: Completed) -> Updates:
-    found = named_facts(done)
-    plan, sizes = "\n".join(found["plan"]), "\n".join(found["size"])
-    packages, errors = tuple(_packages(found["plan"])), _errors(found["apt_error"])
+    """Parse the output of `read_command`: a node's pending packages, repositories, free space and kernels."""
+    facts = named_facts(done)
+    plan, sizes = "\n".join(facts["plan"]), "\n".join(facts["size"])
+    packages, errors = tuple(_packages(facts["plan"])), _errors(facts["apt_error"])
     held = re.search(r"(\d+) not upgraded", plan)
     if not errors and (held is None or (packages and "After this operation" not in sizes)):
         errors = ("apt-get has printed no complete plan",)
-    if found["unfinished"]:
-        errors += (one_line(f"dpkg has not finished {', '.join(found['unfinished'])}"),)
-    chosen, _, why = "".join(found["choice"]).partition(" ")
+    if facts["unfinished"]:
+        errors += (one_line(f"dpkg has not finished {', '.join(facts['unfinished'])}"),)
+    chosen, _, why = "".join(facts["choice"]).partition(" ")
     return Updates(
         packages=packages,
-        digest="".join(found["digest"]),
+        digest="".join(facts["digest"]),
         held_back=int(held[1]) if held is not None else 0,
         download=_bytes(rf"Need to get {_SIZE}", sizes),
         growth=_bytes(rf"After this operation, {_SIZE} of additional", sizes),
-        space=tuple(_space(found["space"])),
-        boot_partitions=tuple(_space(found["partition"])),
-        kernel_bytes=sum(int(count) for count in found["kernel_file"] if count.isdecimal()),
-        codename=one_line("".join(found["codename"])),
-        other_releases=tuple(_other_releases(found["suite"], "".join(found["codename"]))),
-        repository_errors=_errors(found["repository_error"]),
+        space=tuple(_space(facts["space"])),
+        boot_partitions=tuple(_space(facts["partition"])),
+        kernel_bytes=sum(int(count) for count in facts["kernel_file"] if count.isdecimal()),
+        codename=one_line("".join(facts["codename"])),
+        other_releases=tuple(_other_releases(facts["suite"], "".join(facts["codename"]))),
+        repository_errors=_errors(facts["repository_error"]),
         apt_errors=errors,
-        is_unfinished=bool(found["unfinished"]),
-        has_half_purged_kernel=has_half_purged(found),
-        has_pve_repository=any(name.startswith("pve") for name in found["component"]),
-        kernel=one_line("".join(found["kernel"])),
+        is_unfinished=bool(facts["unfinished"]),
+        has_half_purged_kernel=has_half_purged(facts),
+        has_pve_repository=any(name.startswith("pve") for name in facts["component"]),
+        kernel=one_line("".join(facts["kernel"])),
         next_kernel=one_line(chosen.removeprefix("-")),
         kernel_pinned=why not in ("", "newest"),
-        can_unpin=why == "default" and chosen in found["pin"],
-        kernels=tuple(parse_kernels(found)),
-        restart_requested=bool(found["restart"]),
-        ceph=bool(found["ceph"]),
+        can_unpin=why == "default" and chosen in facts["pin"],
+        kernels=tuple(parse_kernels(facts)),
+        restart_requested=bool(facts["restart"]),
+        ceph=bool(facts["ceph"]),
     )
 
 
 def parse_log(done: Completed) -> Log:
+    """Parse the output of `log_command` into the state of the run and its new lines."""
     if done.exit_status != 0 or not done.stdout:
         raise _incomplete(done)
     state, *lines = done.stdout.removesuffix("\n").split("\n")
@@ -74,21 +79,29 @@ def parse_log(done: Completed) -> Log:
 
 
 def named_facts(done: Completed) -> Mapping[str, Sequence[str]]:
-    """Each line of the reply begins with the name of a fact, and the last one is `end`."""
-    found: defaultdict[str, list[str]] = defaultdict(list)
+    """Group the output lines of a script by their first word, the name of a fact. Others give an empty list.
+
+    Raises `ClusterFailed` if the script failed, or did not print its last line, `end`.
+    """
+    facts: defaultdict[str, list[str]] = defaultdict(list)
     for line in done.stdout.splitlines():
         name, _, value = line.partition(" ")
-        found[name].append(value)
-    if done.exit_status != 0 or "end" not in found:
+        facts[name].append(value)
+    if done.exit_status != 0 or "end" not in facts:
         raise _incomplete(done)
-    return found
+    return facts
 
 
 def _incomplete(done: Completed) -> ClusterFailed:
+    """Return the error for a command that failed or whose output is incomplete."""
     return ClusterFailed(done.last_lines or "its reply is incomplete")
 
 
 def _packages(lines: Sequence[str]) -> Iterator[Package]:
+    """Yield the packages that apt's simulation installs or removes, with their old and new versions.
+
+    Raises `ClusterFailed` for such a line that cannot be parsed.
+    """
     for line in lines:
         if found := _INSTALLED.match(line) or _REMOVED.match(line):
             name, *versions = (one_line(text or "") for text in found.groups())
@@ -98,12 +111,16 @@ def _packages(lines: Sequence[str]) -> Iterator[Package]:
 
 
 def _errors(lines: Sequence[str]) -> tuple[str, ...]:
-    """The last line only says that there was one."""
+    """Return up to `MOST_ERRORS` of apt's error messages, without their prefix.
+
+    The last line only says that there was an error, so it is used only if there is no other.
+    """
     named = [line.partition(": ")[2] for line in lines[:-1] if "Some index files failed" not in line]
     return tuple(one_line(line, 300).rstrip(".") for line in (named or lines[-1:])[:MOST_ERRORS])
 
 
 def _bytes(pattern: str, text: str) -> int:
+    """Return in bytes the size that `pattern` finds in apt's output, like `1.5 MB`, or 0 for no match."""
     found = re.search(pattern, text)
     if found is None:
         return 0
@@ -112,11 +129,13 @@ def _bytes(pattern: str, text: str) -> int:
 
 
 def _other_releases(lines: Sequence[str], codename: str) -> list[str]:
+    """Return the repositories that are for another Debian release than `codename`, as `SUITE (SITE)`."""
     suites = (found for line in lines if (found := _SUITE.fullmatch(line)))
-    return sorted({one_line(f"{one[1]} ({one[2]})") for one in suites if codename != one[1]})
+    return sorted({one_line(f"{suite[1]} ({suite[2]})") for suite in suites if codename != suite[1]})
 
 
 def _space(lines: Sequence[str]) -> Iterator[Space]:
+    """Yield the free space of each path, from lines of path, file system, free blocks and block size."""
     for line in lines:
         if found := re.fullmatch(r"(\S+) (\w+) (\d+) (\d+)", line):
             yield Space(found[1], found[2], int(found[3]) * int(found[4]))

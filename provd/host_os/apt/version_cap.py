@@ -1,7 +1,7 @@
 """Keeps apt from installing newer versions than the cluster has.
 
-A virtual machine that starts on a newer QEMU cannot migrate to an older one. The ceiling only takes versions
-away from apt, and comes after the owner's pins, so those and holds still decide.
+A virtual machine that starts on a newer QEMU cannot migrate to an older one. The cap only takes versions away
+from apt, and comes after the owner's pins, so those and holds still decide.
 """
 
 import re
@@ -14,9 +14,9 @@ from provd.domain.updates.versions import Versions, is_older
 from provd.proxmox.ssh.shell import shell
 
 PINS = "/run/provd-pins"
-"""Takes the place of /etc/apt/preferences.d for provd's own commands."""
+"""The directory that takes the place of /etc/apt/preferences.d for provd's own commands."""
 
-# The default kernel and its headers choose the series. Members do not list these two packages.
+# The default kernel and its headers choose the series. Nodes do not list these two packages.
 _OFFERS = """\
 export LC_ALL=C
 for name in proxmox-default-kernel proxmox-default-headers; do
@@ -40,6 +40,8 @@ _SERIES = re.compile(r"proxmox-(?:kernel|headers)-(\d+\.\d+)(?![\w.-])")
 
 @frozen
 class Offers:
+    """The package versions that a node's repositories offer, and the owner's pins."""
+
     versions: Mapping[str, Sequence[str]]
     """What the repositories have, by package."""
     pinned: frozenset[str]
@@ -49,10 +51,14 @@ class Offers:
 
 
 def offers_command(names: Iterable[str]) -> str:
+    """Return the shell command that lists the available versions of these packages, for `parse_offers`."""
     return shell(_OFFERS, *names)
 
 
 def parse_offers(output: str) -> Offers:
+    """Parse the output of `offers_command`: the available versions, the pinned packages and the kernel
+    series.
+    """
     versions = defaultdict(list)
     for name, version in re.findall(r"(?m)^ *(\S+) \| +(\S+) \| .* Packages$", output):
         versions[name].append(version)
@@ -65,17 +71,18 @@ def parse_offers(output: str) -> Offers:
 
 
 def ceiling(wanted: Versions, offers: Offers, sources: Mapping[str, str]) -> str:
-    """Preferences that allow the oldest offered version that is new enough, and none above it.
+    """Return apt preferences that ban all above the oldest offered version that is at least the `wanted` one.
 
-    They name source packages, because the packages of one source need each other in the same version.
+    They also ban other kernel series. They name source packages, from `sources`, because the packages of one
+    source need each other in the same version.
     """
     banned = _other_series(wanted, offers, sources)
     for name, version in wanted.items():
-        enough = [one for one in offers.versions.get(name, ()) if not is_older(one, version)]
+        enough = [offer for offer in offers.versions.get(name, ()) if not is_older(offer, version)]
         package = f"src:{sources[name]}" if name in sources else name
         if name.startswith("proxmox-kernel-"):  # DKMS needs the headers of the same version.
             package += f" {name.replace('-kernel-', '-headers-')}"
-        banned |= {(package, one) for one in enough if any(is_older(other, one) for other in enough)}
+        banned |= {(package, offer) for offer in enough if any(is_older(other, offer) for other in enough)}
     return "".join(
         f"Package: {package}\nPin: version {version}\nPin-Priority: -1\n\n"
         for package, version in sorted(banned)
@@ -83,7 +90,7 @@ def ceiling(wanted: Versions, offers: Offers, sources: Mapping[str, str]) -> str
 
 
 def _other_series(wanted: Versions, offers: Offers, installed: Iterable[str]) -> set[tuple[str, str]]:
-    """The versions that would add a kernel series that no member has."""
+    """Return the versions of the default kernel and headers that would add a series that no node has."""
     theirs, own = (
         {found[1] for found in map(_SERIES.match, names) if found} for names in (wanted, installed)
     )
@@ -91,5 +98,5 @@ def _other_series(wanted: Versions, offers: Offers, installed: Iterable[str]) ->
 
 
 def write_command() -> str:
-    """Save the ceiling on standard input, with a copy of the owner's pins."""
+    """Return the shell command that saves its input as the version cap, beside a copy of the owner's pins."""
     return shell(_WRITE)

@@ -16,7 +16,7 @@ from provd.proxmox.api.responses import parse
 from provd.system.polling import Pauses
 
 STALL_SECONDS = 1800.0
-"""A recovery can take hours, so only the time without progress is limited."""
+"""How long provd waits without progress. A recovery can take hours, so its total time is not limited."""
 POLL_SECONDS = 5.0
 
 _IMPAIRED = re.compile(
@@ -24,7 +24,10 @@ _IMPAIRED = re.compile(
     r"|FS_(DEGRADED|WITH_FAILED_MDS)|MDS_INSUFFICIENT_STANDBY"
     r"|PG_DAMAGED|OSD_SCRUB_ERRORS|MDS_DAMAGE|OSD_FULL|PG_RECOVERY_FULL|MON_DISK_CRIT"
 )
-"""What a missing node causes or makes dangerous, also if it is muted. No recovery ends the other checks."""
+"""The health checks that a missing node causes or makes dangerous. They count also if they are muted.
+
+No recovery ends the other checks.
+"""
 
 
 @frozen
@@ -47,11 +50,14 @@ class _Health:
 
 @frozen
 class _Groups:
+    """The number of placement groups in one state."""
+
     state_name: str
     count: int
 
     @property
     def is_clean(self) -> bool:
+        """Whether these placement groups are active and clean, and not stale."""
         states = self.state_name.split("+")
         return "active" in states and "clean" in states and "stale" not in states
 
@@ -73,23 +79,32 @@ class Status:
 
     @property
     def unclean(self) -> int:
-        return self.pgmap.num_pgs - sum(one.count for one in self.pgmap.pgs_by_state if one.is_clean)
+        """The number of placement groups that are not active and clean."""
+        return self.pgmap.num_pgs - sum(groups.count for groups in self.pgmap.pgs_by_state if groups.is_clean)
 
     @property
     def backlog(self) -> int:
+        """The sum of unclean placement groups and degraded or misplaced objects.
+
+        It falls as Ceph recovers.
+        """
         return self.unclean + self.pgmap.degraded_objects + self.pgmap.misplaced_objects
 
     @property
     def problems(self) -> Sequence[str]:
-        found = [
+        """The messages that say why Ceph has not recovered: impaired services or data, and unclean groups."""
+        messages = [
             check.summary.message for code, check in self.health.checks.items() if _IMPAIRED.fullmatch(code)
         ]
         if self.unclean:
-            found.append(f"{self.unclean} of {self.pgmap.num_pgs} placement groups are not active and clean")
-        return found
+            messages.append(
+                f"{self.unclean} of {self.pgmap.num_pgs} placement groups are not active and clean"
+            )
+        return messages
 
     @property
     def other_errors(self) -> Sequence[str]:
+        """The messages of the unmuted health errors that are not among `problems`."""
         return [
             check.summary.message
             for code, check in self.health.checks.items()
@@ -98,15 +113,17 @@ class Status:
 
     @property
     def summary(self) -> str:
-        """Errors come before warnings."""
+        """The health status and the messages of all unmuted checks in one line, errors before warnings."""
         shown = sorted(
-            (one.severity, one.summary.message) for one in self.health.checks.values() if not one.muted
+            (check.severity, check.summary.message)
+            for check in self.health.checks.values()
+            if not check.muted
         )
         return one_line("; ".join([self.health.status, *(message for _, message in shown)]), 500)
 
 
 async def read_status(run: Run) -> Status:
-    """Raises `ProfileFailed`."""
+    """Run `ceph status` on a node, and parse its output. Raises `ProfileFailed`."""
     done = await run(osds.status_command())
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
@@ -117,9 +134,12 @@ async def read_status(run: Run) -> Status:
 
 
 async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> str:
-    """Returns the health with the errors and warnings that remain. Raises `ProfileFailed`."""
+    """Wait until Ceph has recovered, and return its health with the errors and warnings that remain.
+
+    It reports the first problem once. Raises `ProfileFailed` after `STALL_SECONDS` without progress.
+    """
     problem, least = "", None
-    with trio.move_on_after(STALL_SECONDS) as patience:
+    with trio.move_on_after(STALL_SECONDS) as timeout:
         pauses = Pauses(POLL_SECONDS)
         while True:
             is_first = not problem
@@ -132,7 +152,7 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
                     return status.summary
                 problem = one_line("; ".join(status.problems), 500)
                 if least is None or status.backlog < least:
-                    least, patience.deadline = status.backlog, trio.current_time() + STALL_SECONDS
+                    least, timeout.deadline = status.backlog, trio.current_time() + STALL_SECONDS
             if is_first:  # Later ones only have other numbers.
                 await report(f"waiting until Ceph is healthy: {problem}")
             await pauses.wait()

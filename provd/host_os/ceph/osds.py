@@ -92,7 +92,7 @@ for kind; do
 done
 """
 
-# On the new system, as a member of the cluster. `pveceph install` only rewrites ceph.sources, so apt could
+# On the new system, as a node of the cluster. `pveceph install` only rewrites ceph.sources, so apt could
 # prefer the release of Ceph that provd has copied from there.
 _RETURN = f"""\
 release="$1" repository="$2" host="$(hostname)"
@@ -123,17 +123,17 @@ printf 'osd.%s ' $osds
 
 
 async def check_safe(run: Run, *, keeps_monitor: bool = False, others: Sequence[str] = ()) -> Sequence[str]:
-    """Returns the host's OSDs. Raises `ProfileFailed` unless Ceph says that it can do without the host.
+    """Ask Ceph whether it can do without this host's services, and return the IDs of the host's OSDs.
 
-    `keeps_monitor`: its monitor only stops, so the others need a majority that includes it. `others` are the
-    result of `services_on`.
+    Raises `ProfileFailed` if it cannot. With `keeps_monitor`, the host's monitor only stops, so the others
+    need a majority that includes it. `others` are services that may stop too, from `services_on`.
     """
     question = "ok-to-stop" if keeps_monitor else "ok-to-rm"
     return (await run_script(run, _FUNCTIONS + _CHECK, question, *others)).split()
 
 
 async def services_on(run: Run, nodes: Collection[str]) -> Sequence[str]:
-    """Like `osd.3` and `mon.pve2`. Raises `ProfileFailed`.
+    """Return the Ceph services on these nodes, like `osd.3` and `mon.pve2`. Raises `ProfileFailed`.
 
     The names have to come from Ceph itself: it lists only the managers that it still counts, and its answer
     to `mon ok-to-stop` is yes as soon as one name is no monitor.
@@ -158,29 +158,46 @@ async def services_on(run: Run, nodes: Collection[str]) -> Sequence[str]:
 
 
 async def stop_ceph(run: Run, osds: Sequence[str]) -> None:
-    """Raises `ProfileFailed`."""
+    """Set `noout` for the node if it has `osds`, and destroy its monitor, manager and metadata servers.
+
+    The OSDs stay on their disks. Raises `ProfileFailed`.
+    """
     await run_script(run, _FUNCTIONS + _LEAVE, *osds)
 
 
 async def set_noout(run: Run, osds: Sequence[str]) -> None:
-    """Raises `ProfileFailed`."""
+    """Set `noout` for the node if it has `osds`, so that Ceph does not move their data.
+
+    Raises `ProfileFailed`.
+    """
     await run_script(run, _FUNCTIONS + _SET_NOOUT, *osds)
 
 
 def status_command() -> str:
+    """Return the shell command that prints `ceph status` as JSON, with a time limit."""
     return shell(f"{_FUNCTIONS}ask status --format json\n")
 
 
 def end_noout_command(node: str) -> str:
-    """End `noout`, on any member: Ceph then replaces the data of OSDs that stay away."""
+    """Return the shell command that clears `noout` for a node. It can run on any node.
+
+    Ceph then replaces the data of OSDs that stay away.
+    """
     return shell(_FUNCTIONS + _END_NOOUT, node)
 
 
 async def create_daemons(run: Run, daemons: Sequence[str]) -> None:
-    """Undo `stop_ceph` on a system that still runs. Raises `ProfileFailed`."""
+    """Create those of a node's monitor, manager and metadata servers that are missing.
+
+    This undoes `stop_ceph` on a system that still runs. Raises `ProfileFailed`.
+    """
     await run_script(run, _CREATE_DAEMONS, *daemons)
 
 
 def start_ceph(release: str, daemons: Sequence[str], repository: str) -> Callable[[Run], Awaitable[str]]:
-    """Returns the OSDs."""
+    """Return a function that brings Ceph back on a rebuilt node, and returns the names of its OSDs.
+
+    It installs Ceph, activates the OSDs, creates the `daemons`, waits until the OSDs are up, and clears
+    `noout`.
+    """
     return lambda run: run_script(run, _FUNCTIONS + _RETURN, release, repository, *daemons)

@@ -1,5 +1,5 @@
-"""Carries the files of a member over to its new system.
+"""Reads, stores and browses the configuration backups of nodes, and the archives of their other files.
 
-`save` reads a system into `Settings`. A `Plan` decides what comes back. `forecast` describes the plan before
-the rebuild, `actions` carry it out, and `compare` verifies the result.
+`collect` reads a system into `Settings`. Restoring them on a new system is in `provd.host_os.restore`, and
+the SQL is in `provd.store.host_os`.
 """

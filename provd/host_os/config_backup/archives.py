@@ -34,12 +34,12 @@ from provd.system.keys import Seal
 from provd.system.ssh import Completed, OutputStream, Session
 
 RESERVE = 2 << 30
-"""The bytes of provd's disk that archives leave free: enough for a new image and a copy of the database."""
+"""The bytes of provd's disk that archives leave free: enough for a new image and a backup of the database."""
 USABLE = 0.9
-"""The share of the rest that is offered. Lists and the database's pages need the difference."""
+"""The share of the other free space that an archive may use. Lists and database pages need the rest."""
 MOST_ENTRIES = 1_000_000
 MOST_SKIPPED = 1 << 30
-"""The bytes of files without room that provd reads to reach the files after them."""
+"""How many bytes of files that do not fit provd reads and drops to reach the files after them."""
 MOST_NAMED = 1000
 SILENT_SECONDS = 300.0
 PROGRESS_SECONDS = 30.0
@@ -52,30 +52,35 @@ Report = Callable[[Event, str, Level], Awaitable[None]]
 
 @frozen(eq=False)
 class Archives:
+    """The encrypted database with the archives of files that rebuilds have not restored."""
+
     path: Path
     seal: Seal
     limit: int
-    """For one archive."""
+    """The size limit of one archive, in bytes."""
     _writing: trio.Lock = field(init=False, factory=trio.Lock)
 
     def room(self) -> int:
-        """How many bytes a new archive may have."""
+        """Return how many bytes a new archive may have, given the limit and provd's free disk space."""
         return max(0, min(self.limit, int(self._spare() * USABLE)))
 
     def of(self, host: Host) -> list[Archive]:
-        """Newest first. Raises `StoreError`."""
+        """Return the archives of a host, newest first. Raises `StoreError`."""
         if not self.path.exists():
             return []
         with archives.open_archives(self.path) as store:
-            return [one for one in store.read(archives.everything) if one.is_of(host)]
+            return [archive for archive in store.read(archives.everything) if archive.is_of(host)]
 
     def entries(self, archive: Archive, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
-        """Blocks: iterate in a worker thread. Raises `StoreError`."""
+        """Yield the path and entry of everything in an archive. See `trees.read` for `seen`.
+
+        Blocks: iterate in a worker thread. Raises `StoreError`.
+        """
         return trees.read(Reader(self.path, self.seal), archive.tree, seen)
 
     def taken_by(self, host: Host, operation: Operation) -> Archive | None:
-        """Raises `StoreError`."""
-        return next((one for one in self.of(host) if one.is_from(operation)), None)
+        """Return the archive that an operation has made of a host, or None. Raises `StoreError`."""
+        return next((archive for archive in self.of(host) if archive.is_from(operation)), None)
 
     async def take(
         self,
@@ -87,9 +92,12 @@ class Archives:
         report: Report,
         apart: Iterable[str] = (),
     ) -> Archive:
-        """One at a time. No tree includes the paths `apart`. `clean` deletes what an interrupted one leaves.
+        """Stream the `wanted` files from a host into a new archive of at most `room` bytes, and verify it.
 
-        Raises `ProfileFailed`, `SshFailed` and `StoreError`.
+        Only one archive is written at a time. The paths in `apart` are left out of the directories that
+        contain them. `clean` deletes what an interrupted archive leaves.
+
+        Raises `ProfileFailed`, also if a promised file does not fit, `SshFailed` and `StoreError`.
         """
         chosen = _Chosen(room, frozenset(path.rstrip("/") for path in wanted.promised))
         command = shell(_SEND, "\n".join(find_patterns(apart)))
@@ -117,12 +125,13 @@ class Archives:
         return archive
 
     async def clean(self, main: Store, at: datetime | None) -> None:
-        """Delete those that have expired, are unfinished, or whose host was removed.
+        """Delete the archives that have expired by `at`, are unfinished, or whose host was removed.
 
-        `at` None: the time is in doubt, so none expires. Raises `StoreError`.
+        If `at` is None, the time is in doubt, so none expires. Raises `StoreError`.
         """
 
         def is_over(archive: Archive, db: Db) -> bool:
+            """Whether an archive has expired, or its host was removed."""
             return (at is not None and archive.expires_at <= at) or hosts.was_removed(db, archive.host_id)
 
         if not self.path.exists():
@@ -135,16 +144,22 @@ class Archives:
                 await content.sweep(store, self.seal, archives.trees)
 
     def _spare(self) -> int:
+        """Return the free bytes on the disk of the archives, minus `RESERVE`, or 0 if they cannot be read."""
         try:
             return disk_usage(self.path.parent).free - RESERVE
         except OSError:
             return 0
 
     def _require_space(self) -> None:
+        """Raise `StoreError` if the free space on provd's disk is down to `RESERVE`."""
         if self._spare() <= 0:
             raise StoreError(f"the disk of {self.path} has less than {wording.size(RESERVE)} left")
 
     def _verify(self, tree: int, chosen: "_Chosen") -> None:
+        """Read a stored archive back.
+
+        Raises `ContentDamaged` if a checksum, the file count or the size differs.
+        """
         files = size = 0
         for _, entry in trees.read(Reader(self.path, self.seal), tree):
             digest = sha256()
@@ -159,20 +174,24 @@ class Archives:
 
 
 async def _later_clock(session: Session) -> datetime:
-    """An archive that a slow clock has dated would expire as soon as that clock is set."""
+    """Return the later of provd's time and the host's time, as the date of an archive.
+
+    An archive that a slow clock has dated would expire as soon as that clock is set.
+    """
     seconds = (await session.run("date +%s")).stdout.strip()
     is_time = re.fullmatch(r"[0-9]{1,10}", seconds)
     return max(now(), datetime.fromtimestamp(int(seconds), UTC)) if is_time else now()
 
 
 def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:
+    """Return the error for files that fitted into the archive during the checks, but do not fit any more."""
     names = wording.listed([one_line(f"/{covered.on_disk(path)}") for path in sorted(paths)])
     return ProfileFailed(f"since the checks, {names} no longer fits into the archive of {wording.size(room)}")
 
 
 @define
 class _Transfer:
-    """Reports the progress, and fails if the host does."""
+    """The download of an archive from a host. It reports the progress, and fails if the host does."""
 
     stream: OutputStream
     report: Report
@@ -181,6 +200,10 @@ class _Transfer:
     _reported_at: float = field(factory=trio.current_time)
 
     async def receive(self) -> bytes:
+        """Return the next bytes from the host, or no bytes at the end, and report the progress periodically.
+
+        Raises `ProfileFailed` if the command fails, or sends nothing for `SILENT_SECONDS`.
+        """
         if trio.current_time() - self._reported_at >= PROGRESS_SECONDS:
             self._reported_at = trio.current_time()
             await self.report(
@@ -195,6 +218,10 @@ class _Transfer:
         raise ProfileFailed(f"the host has sent nothing for {wording.duration(SILENT_SECONDS)}")
 
     async def _finish(self, done: Completed) -> None:
+        """Raise `ProfileFailed` if the command failed.
+
+        Otherwise warn once of files that changed meanwhile.
+        """
         if done.exit_status != 0:
             raise ProfileFailed(cause(done))
         changed = [f"/{one_line(name)}" for name in re.findall(r"(?m)^changed (.*)", done.stderr)]
@@ -207,7 +234,7 @@ class _Transfer:
 
 @define
 class _Chosen:
-    """Chooses the members of an archive that have room, and counts them."""
+    """Selects the entries of a tar stream that fit into the archive, and counts them."""
 
     room: int
     promised: frozenset[str]
@@ -216,6 +243,10 @@ class _Chosen:
     without_room: list[str] = field(factory=list)
 
     def of(self, stream: Incoming) -> Iterator[tuple[str, Entry, Iterator[bytes]]]:
+        """Yield the path, entry and content of each file in the tar stream that fits, and record the others.
+
+        Raises `ProfileFailed` if a promised file does not fit, or a path leads through a symbolic link.
+        """
         skipped, links = 0, set[int]()
         for count, (path, entry, size, pieces) in enumerate(members(stream.read)):
             if any(hash(parent) in links for parent in parents(path)):  # A download could write anywhere.

@@ -1,4 +1,4 @@
-"""Finds a path among the archives and snapshots of a host, and lists one level of it."""
+"""Finds a path among the archives and configuration backups of a host, and lists one level of it."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -24,16 +24,17 @@ class Item:
 
     path: str
     entry: Entry | None = None
-    """None: a folder that has no entry of its own."""
+    """Its attributes and content, or None for a folder that has no entry of its own."""
     files: int = 0
     size: int = 0
 
     @property
     def file(self) -> Entry | None:
-        """None for folders and links."""
+        """The entry if this is a regular file, or None for a folder or link."""
         return self.entry if self.entry and not self.entry.is_directory and not self.entry.link else None
 
     def add(self, path: str, entry: Entry) -> None:
+        """Add an entry at or below this path to the file count and size. Keep it if it is the item's own."""
         if path == self.path:
             self.entry = entry
         self.files += not entry.is_directory
@@ -42,51 +43,59 @@ class Item:
 
 @frozen
 class Listing:
+    """A path in one archive or configuration backup, with one page of its direct children."""
+
     saved: Saved
     item: Item
     children: Sequence[Item]
-    """Sorted by name."""
+    """The items directly below it, sorted by name."""
     has_more: bool
 
 
 @frozen
 class Matches:
+    """The result of a search by file name."""
+
     paths: Mapping[str, Saved]
-    """Each with the newest version that has it."""
+    """The matching paths, each with the newest archive or configuration backup that has it."""
     unread: Sequence[str]
-    """Why some versions may have more."""
+    """A message for each archive or configuration backup that could not be searched."""
     has_more: bool = False
 
 
 def kind_of(saved: Saved) -> Literal["archive", "snapshot"]:
+    """Return `archive` for an archive, and `snapshot` for a configuration backup."""
     return "archive" if isinstance(saved, Archive) else "snapshot"
 
 
 def name_of(saved: Saved) -> str:
+    """Return the name of an archive or configuration backup in the API, like `archive-3` or `snapshot-12`."""
     return f"{kind_of(saved)}-{saved.id}"
 
 
 def label_of(saved: Saved) -> str:
-    """The name that people read and type."""
+    """Return the name that people read and type, like `archive-3` or `settings-12`."""
     return source_label(name_of(saved))
 
 
 def from_label(name: str | None) -> str | None:
+    """Turn a name that a user has typed, like `settings-12`, into that of the API, `snapshot-12`."""
     return name and name.replace("settings", "snapshot")
 
 
 def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
-    """`name` is one such as `archive-3`, a kind such as `snapshot`, or None for all. Raises `NotFound`.
+    """Return the host's archives and configuration backups that `name` selects. Raises `NotFound` if none.
 
-    Archives come first: a later snapshot can have the new system's default in the place of a forgotten file.
+    `name` is one such as `archive-3`, a kind such as `snapshot`, or None for all. Archives come first: a
+    later configuration backup can have the new system's default in the place of a forgotten file.
     """
     wanted = from_label(name)
     kind = wanted and wanted.partition("-")[0]
-    found: list[Saved] = [
+    candidates: list[Saved] = [
         *(files.archives(host) if kind in (None, "archive") else ()),
         *(files.snapshots(host) if kind in (None, "snapshot") else ()),
     ]
-    if chosen := [one for one in found if wanted in (kind, name_of(one))]:
+    if chosen := [saved for saved in candidates if wanted in (kind, name_of(saved))]:
         return chosen
     missing = f"{host.hostname} has no {one_line(name or 'saved files')}"
     raise NotFound(missing + (f". `provd host files {host.hostname}` lists names and dates" if name else ""))
@@ -94,6 +103,7 @@ def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
 
 @contextmanager
 def naming_damage(saved: Saved) -> Iterator[None]:
+    """Re-raise read errors of the block with the name of the archive or backup, and with what to do."""
     try:
         yield
     except OtherSealingKey as exc:
@@ -114,9 +124,10 @@ async def find(
     *,
     hints: bool = True,
 ) -> Listing:
-    """In the first that has the path, with `limit` children after the name `after`.
+    """Return the listing of a path in the first archive or configuration backup of `among` that has it.
 
-    Raises `NotFound`, which with `hints` lists the files of that name.
+    It has up to `limit` children, which follow the name `after`. Raises `NotFound`, whose message with
+    `hints` lists the files of the same name in other folders.
     """
     lacking = set[bytes]()
     for saved in among:
@@ -126,7 +137,7 @@ async def find(
             return listing
     where = label_of(among[0]) if len(among) == 1 else "the saved files"
     matches = await search(files, among, path, MOST_SIMILAR) if hints else Matches({}, [])
-    similar = ", ".join(f"/{escaped(one)}" for one in matches.paths) + " and more" * matches.has_more
+    similar = ", ".join(f"/{escaped(other)}" for other in matches.paths) + " and more" * matches.has_more
     hint = similar and f". These have its name: {similar}"
     if not hint and path.partition("/")[0] != "etc" and "archive" not in map(kind_of, among):
         hint = ". Saved settings have the configuration. Other files are only in the archive of a rebuild"
@@ -134,43 +145,54 @@ async def find(
 
 
 async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: int) -> Matches:
-    """By the last name of the path, because the owner may not know the folder. It can be a pattern."""
+    """Search `among`, newest first, for up to `limit` paths with the same file name as `path`.
+
+    The folder is ignored, because the owner may not know it. The name can be a shell pattern.
+    """
     found, unread, seen = dict[str, Saved](), list[str](), set[bytes]()
-    for saved in sorted(among, key=lambda one: one.taken_at, reverse=True):
+    for saved in sorted(among, key=lambda source: source.taken_at, reverse=True):
         try:
-            async for one in files.named(saved, path.rpartition("/")[2], seen):
-                if one not in found and len(found) == limit:
+            async for hit in files.named(saved, path.rpartition("/")[2], seen):
+                if hit not in found and len(found) == limit:
                     return Matches(found, unread, has_more=True)
-                found.setdefault(one, saved)
+                found.setdefault(hit, saved)
         except (StoreError, ProfileFailed) as exc:
             unread.append(f"{label_of(saved)} could not be searched: {exc}")
     return Matches(found, unread)
 
 
 async def other_copies(files: SavedFiles, host: Host, shown: Listing) -> list[Listing]:
-    """The path in the other archives and in the newest snapshot, unless it is the same file there.
+    """List the shown path in the host's other archives and newest configuration backup, where they have it.
 
-    An archive has only a part of a folder, and a later rebuild archives what has taken the place of a file.
+    An identical file is left out. An archive has only a part of a folder, and a later rebuild archives what
+    has taken the place of a file.
     """
-    found = []
+    listings = []
     with suppress(StoreError):
         for saved in _archives_and_newest(sources(files, host, None)):
             if saved != shown.saved:
                 with suppress(StoreError, ProfileFailed):
-                    found.append(await _list(files, saved, shown.item.path, "", 0))
+                    listings.append(await _list(files, saved, shown.item.path, "", 0))
     own = shown.item.file
-    return [one for one in found if one.item.files and (own is None or one.item.file != own)]
+    return [
+        listing for listing in listings if listing.item.files and (own is None or listing.item.file != own)
+    ]
 
 
 def _archives_and_newest(among: Sequence[Saved]) -> Sequence[Saved]:
-    snapshots = [one for one in among if not isinstance(one, Archive)]
-    return [*(one for one in among if isinstance(one, Archive)), *snapshots[:1]]
+    """Return all archives, followed by the first configuration backup, which is the newest."""
+    backups = [saved for saved in among if not isinstance(saved, Archive)]
+    return [*(saved for saved in among if isinstance(saved, Archive)), *backups[:1]]
 
 
 async def _list(
     files: SavedFiles, saved: Saved, path: str, after: str, limit: int, lacking: set[bytes] | None = None
 ) -> Listing:
-    """Keeps only the names of one page in memory. `lacking`: the lists of versions without the path."""
+    """List a path in one archive or configuration backup, with up to `limit` children after the name `after`.
+
+    It keeps only the names of one page in memory. `lacking` has the list chunks of versions without the path,
+    which are skipped.
+    """
     item, prefix = Item(path), f"{path}/" if path else ""
     children: dict[str, Item] = {}
     async for batch in files.entries(saved, path, lacking):

@@ -1,4 +1,4 @@
-"""What differs between two saved versions of a file."""
+"""Compares two saved versions of a file."""
 
 import time
 from collections.abc import Iterator, Sequence
@@ -32,16 +32,20 @@ DIFF_SECONDS = 2.0
 
 @frozen
 class Version:
+    """A file as one archive or configuration backup has it."""
+
     saved: Saved
     entry: Entry | None
-    """None: it does not have the file."""
+    """The file, or None if that source does not have it."""
 
 
 @frozen
 class Changes:
+    """The differences between two saved versions of a file, as descriptions and as a unified diff."""
+
     new: Saved
     old: Saved | None
-    """None: there is no other version to compare with."""
+    """The source of the older version, or None if there is no other version to compare with."""
     differences: Sequence[str] = ()
     diff: str = ""
 
@@ -49,9 +53,14 @@ class Changes:
 async def changes(
     files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
 ) -> Changes:
-    """Without `against`: since the one before `source`. Without both: the last change. Raises `NotFound`."""
+    """Compare a host's file in the archive or configuration backup `source` with that in `against`.
+
+    Without `against`, it is compared with the version before `source`. Without both, the result is the file's
+    last change. Raises `NotFound`.
+    """
 
     async def version(saved: Saved) -> Version:
+        """Return the file as this source has it, without an entry if it is not there."""
         try:
             with naming_damage(saved):
                 return Version(saved, await files.entry(saved, path))
@@ -59,21 +68,21 @@ async def changes(
             return Version(saved, None)
 
     async def chosen(name: str | None) -> Saved:
-        """One that is named need not have the file."""
+        """Return the source with exactly this name, even without the file, or else the first that has it."""
         among = sources(files, host, name)
         return among[0] if from_label(name) == name_of(among[0]) else (await find(files, among, path)).saved
 
     new = await chosen(source)
     if against:
-        versions = [await version(one) for one in (new, await chosen(against))]
+        versions = [await version(saved) for saved in (new, await chosen(against))]
     else:
         among = sources(files, host, source if from_label(source) == kind_of(new) else None)
-        among.sort(key=lambda one: one.taken_at, reverse=True)
+        among.sort(key=lambda saved: saved.taken_at, reverse=True)
         if from_label(source) == name_of(new):
-            versions = _comparable([await version(one) for one in among[among.index(new) :]], new)[:2]
+            versions = _comparable([await version(saved) for saved in among[among.index(new) :]], new)[:2]
         else:
-            versions = _comparable([await version(one) for one in among], new)
-    if all(one.entry is None or one.entry.is_directory for one in versions):
+            versions = _comparable([await version(saved) for saved in among], new)
+    if all(candidate.entry is None or candidate.entry.is_directory for candidate in versions):
         raise NotFound(f"/{escaped(path)} is not a file in {label_of(new)}")
     if not (pairs := list(pairwise(versions))):
         return Changes(new, None)
@@ -82,44 +91,53 @@ async def changes(
 
 
 def _comparable(versions: Sequence[Version], chosen: Saved) -> list[Version]:
-    """That an archive lacks a file tells nothing. Snapshots do not cover all folders either."""
-    is_covered = any(one.entry and kind_of(one.saved) == "snapshot" for one in versions)
+    """Return the versions that have the file, that of `chosen`, and those where its absence has a meaning.
+
+    That an archive lacks a file tells nothing. Configuration backups do not cover all folders either, so
+    those without the file count only if another one has it.
+    """
+    is_covered = any(version.entry and kind_of(version.saved) == "snapshot" for version in versions)
     return [
-        one
-        for one in versions
-        if one.entry or one.saved == chosen or (is_covered and kind_of(one.saved) == "snapshot")
+        version
+        for version in versions
+        if version.entry or version.saved == chosen or (is_covered and kind_of(version.saved) == "snapshot")
     ]
 
 
 def compare(path: str, old: Version, new: Version) -> Changes:
-    """Blocks."""
+    """Return how the attributes and content of two versions of a file differ, with a unified diff for text.
+
+    Blocks: call in a worker thread.
+    """
     before, after = old.entry or Entry(), new.entry or Entry()
     if old.entry and new.entry:
         was, now = _attributes(before), _attributes(after)
-        found = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
+        differences = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
     elif "archive" in (kind_of(old.saved), kind_of(new.saved)):
-        lacking = [f"{label_of(one.saved)} does not have this file" for one in (old, new) if not one.entry]
+        lacking = [f"{label_of(side.saved)} does not have this file" for side in (old, new) if not side.entry]
         return Changes(new.saved, old.saved, lacking)
     else:
-        found = ["added" if new.entry else "removed"] if old.entry or new.entry else []
+        differences = ["added" if new.entry else "removed"] if old.entry or new.entry else []
     diff = ""
     if before.digest != after.digest:
-        found.append(f"content: {wording.size(before.size)} → {wording.size(after.size)}")
+        differences.append(f"content: {wording.size(before.size)} → {wording.size(after.size)}")
         try:
             hunks = list(_hunks(_lines(old), _lines(new)))
         except _NoDiff as exc:
-            found.append(f"the lines are not compared: {exc}")
+            differences.append(f"the lines are not compared: {exc}")
         else:
-            names = [f"{label_of(one.saved)}/{escaped(path)}" for one in (old, new)]
+            names = [f"{label_of(side.saved)}/{escaped(path)}" for side in (old, new)]
             diff = "".join(f"{line}\n" for line in (f"--- {names[0]}", f"+++ {names[1]}", *hunks))
-    return Changes(new.saved, old.saved, found, diff)
+    return Changes(new.saved, old.saved, differences, diff)
 
 
 def owner_of(entry: Entry) -> str:
+    """Return the owner of a file as `user:group`, with the numeric ID where it has no name."""
     return one_line(f"{entry.user or entry.uid}:{entry.group or entry.gid}")
 
 
 def _attributes(entry: Entry) -> dict[str, str]:
+    """Return the type, mode, owner, link target, ACL and capabilities of an entry, as texts by label."""
     return {
         "type": "folder" if entry.is_directory else "link" if entry.link else "file",
         "mode": f"{entry.mode:04o}",
@@ -132,11 +150,14 @@ def _attributes(entry: Entry) -> dict[str, str]:
 
 
 class _NoDiff(Exception):
-    """The message says why."""
+    """The lines of two files cannot be compared. The message says why."""
 
 
 def _lines(version: Version) -> list[bytes]:
-    """With their ends."""
+    """Return the lines of a file with their line ends, or none if the file is absent.
+
+    Raises `_NoDiff` if it is binary, too large, or has too many lines.
+    """
     if version.entry is None:
         return []
     if version.entry.size > LARGEST_TEXT:
@@ -152,7 +173,10 @@ def _lines(version: Version) -> list[bytes]:
 
 
 class _Matcher(SequenceMatcher[bytes]):
-    """Has a time limit, which `difflib.unified_diff` lacks: its time can grow with the cube of the lines."""
+    """A `SequenceMatcher` that raises `_NoDiff` after `DIFF_SECONDS` of CPU time.
+
+    `difflib.unified_diff` has no such limit, and its time can grow with the cube of the lines.
+    """
 
     def __init__(self, old: Sequence[bytes], new: Sequence[bytes]) -> None:
         super().__init__(None, old, new)
@@ -167,18 +191,22 @@ class _Matcher(SequenceMatcher[bytes]):
 
 
 def _hunks(old: Sequence[bytes], new: Sequence[bytes]) -> Iterator[str]:
+    """Yield the lines of a unified diff, without the two file headers."""
+
     def extent(start: int, end: int) -> str:
+        """Format a range of lines as `start,count` for the header of a hunk."""
         return f"{start + (end > start)},{end - start}"
 
     for group in _Matcher(old, new).get_grouped_opcodes():
         yield f"@@ -{extent(group[0][1], group[-1][2])} +{extent(group[0][3], group[-1][4])} @@"
         for tag, old_start, old_end, new_start, new_end in group:
-            yield from _shown(" " if tag == "equal" else "-", old[old_start:old_end])
+            yield from _diff_lines(" " if tag == "equal" else "-", old[old_start:old_end])
             if tag != "equal":
-                yield from _shown("+", new[new_start:new_end])
+                yield from _diff_lines("+", new[new_start:new_end])
 
 
-def _shown(sign: str, lines: Sequence[bytes]) -> Iterator[str]:
+def _diff_lines(sign: str, lines: Sequence[bytes]) -> Iterator[str]:
+    """Yield each line as a printable line of a diff, with `sign` in front. Marks a missing final newline."""
     for line in lines:
         text = line.removesuffix(b"\n").decode(errors="backslashreplace")
         yield sign + "\t".join(one_line(part, 10 * LARGEST_TEXT) for part in text.split("\t"))

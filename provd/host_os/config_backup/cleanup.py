@@ -1,4 +1,4 @@
-"""Deletes the saved files that are no longer needed, and looks for damage in the others."""
+"""Deletes the saved files that are no longer needed, and checks the others for damage."""
 
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
@@ -33,19 +33,25 @@ LOOK_SECONDS = 1.0
 
 @frozen(eq=False)
 class Upkeep:
+    """The background jobs that clean up configuration backups and archives, and verify the backups."""
+
     snapshots: ConfigBackupFiles
     archives: Archives
     clock_doubt: Callable[[], Awaitable[str]]
+    """Returns why provd's clock may be wrong, or an empty text."""
     _seen: set[tuple[str, int]] = field(init=False, factory=set)
 
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
         return [
-            ScheduledJob(CLEAN, self._clean, is_wanted=self._is_one_gone, pause=LOOK_SECONDS, at_start=True),
+            ScheduledJob(
+                CLEAN, self._clean, is_wanted=self._is_cleanup_due, pause=LOOK_SECONDS, at_start=True
+            ),
             ScheduledJob(VERIFY, self._verify, at_start=True),
         ]
 
     async def _clean(self, _: str) -> None:
+        """Delete the content that no configuration backup uses, and the archives due for deletion."""
         store = self.snapshots.store
         self._seen.clear()
         self._seen.update(store.read(_owners))
@@ -54,11 +60,14 @@ class Upkeep:
             await self.archives.clean(store, await confirmed_time(self.clock_doubt))
 
     async def _verify(self, _: str) -> None:
-        """Nothing else reads the snapshots of a dead member before they are needed."""
+        """Convert the configuration backups of earlier releases, then check all backups for damage.
+
+        Nothing else reads those of a dead node before they are needed.
+        """
         await self.snapshots.convert()
         await self.snapshots.verify()
 
-    def _is_one_gone(self, _subject: str, _record: Record) -> bool:
+    def _is_cleanup_due(self, _subject: str, _record: Record) -> bool:
         """Whether a host was removed or an operation has ended since the last clean-up."""
         present = self.snapshots.store.read(_owners)
         self._seen.update(present)
@@ -66,11 +75,15 @@ class Upkeep:
 
 
 async def confirmed_time(clock_doubt: Callable[[], Awaitable[str]]) -> datetime | None:
-    """The time by which things may be deleted, if there is one. The clock can be set while provd asks."""
+    """Return the current time for deciding what has expired, or None if provd's clock is in doubt.
+
+    The clock can be set during the check, so this is the earlier of the times before and after it.
+    """
     before = now()
     return None if await clock_doubt() else min(before, now())
 
 
 def _owners(db: Db) -> set[tuple[str, int]]:
-    running = {("operation", one.id) for one in operations.active(db)}
-    return {("host", one.id) for one in hosts.everyone(db)} | running
+    """Return the kind and ID of each host and active operation. Saved files can expire when one is gone."""
+    running = {("operation", operation.id) for operation in operations.active(db)}
+    return {("host", host.id) for host in hosts.everyone(db)} | running

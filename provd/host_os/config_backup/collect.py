@@ -49,28 +49,37 @@ done >"$d/files"
 
 
 class Detail(StrEnum):
+    """How much `read_settings` reads from a system."""
+
     FILES = "files"
-    """Of a new system: the files that can come back."""
+    """For a new system: the files that can be restored."""
     UNITS = "units"
-    """Also the state of its units."""
+    """The files, and also the state of the systemd units."""
     RESTORED = "restored"
-    """Also all else that runs, and the kernel of its next boot."""
+    """The files and units, all else that runs, and the kernel of the next boot."""
     RUNNING = "running"
-    """Of an old system: also the list of all else on its disks."""
+    """For an old system: also the list of all else on its disks."""
     SIZES = "sizes"
-    """For a forecast: that list, but not the content of the operator's additions."""
+    """For a preview: the list of all that is on its disks, but not the content of the operator's additions.
+    """
 
 
 _MEASURE_SECONDS = {Detail.SIZES: 15, Detail.RUNNING: 100}
-"""For the data outside the system's directories, and again for the checksums of packages."""
+"""The time limit for measuring the data outside the system's directories, and again for package checksums."""
 
 
 async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
-    """Files over the limits are only listed, in provd/skipped. Raises `ProfileFailed`."""
+    """Read the configuration files of a running system, the files that they refer to, and facts about it.
+
+    Files that are as their package ships them are left out. Files over the size limits are only listed, in
+    provd/skipped. Raises `ProfileFailed`.
+    """
     entries = await transfer.read_facts(run, _DESCRIBE, detail)
     system = Settings(dict(entries))
     orphans = packages.choose(system, Restore.EVERYTHING, system.release).on(Course.NO_SOURCE)
-    entries |= await read_stock(run, system, [one.name for one in orphans], _MEASURE_SECONDS.get(detail, 0))
+    entries |= await read_stock(
+        run, system, [package.name for package in orphans], _MEASURE_SECONDS.get(detail, 0)
+    )
     listed = {**system.sizes("files"), **_saved(Settings(dict(entries)))}
     unchanged = {*system.lines("provd/packaged"), *paths.untouched(system)}
     # A package can bring the key of its own source.
@@ -81,6 +90,11 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     requested: set[str] = set()
 
     async def fetch(*, additions: bool) -> None:
+        """Download the listed files that fit the limits and were not requested yet, and list the skipped
+        ones.
+
+        Without `additions`, only those of the operator's additions are read that decide what is restored.
+        """
         entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
         topics = await trio.to_thread.run_sync(paths.topics, Settings(entries))
         fitting = within_limits({path: sizes.get(path, 0) for path in topics}, topics)
@@ -100,7 +114,7 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     for _ in range(REFERENCE_DEPTH):
         await fetch(additions=False)
         references = paths.references(Settings(entries))
-        patterns = {one for one in references if not kept.has(one) and one not in entries} - searched
+        patterns = {name for name in references if not kept.has(name) and name not in entries} - searched
         if not patterns:
             break
         searched |= patterns
@@ -119,26 +133,29 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     # A file that was named through a linked directory comes back in a real one.
     directories = {parent for path in entries for parent in parents(path)}
     return Settings(
-        {path: one for path, one in entries.items() if one.is_directory or path not in directories}
+        {path: entry for path, entry in entries.items() if entry.is_directory or path not in directories}
     )
 
 
 def _saved(system: Settings) -> Mapping[str, int]:
-    """The sizes of the files that can come back."""
+    """Return the size of each file on the system disks that a configuration backup can restore, by path."""
     return {
-        path: one.size
-        for path, one in stock(system).items()
+        path: file.size
+        for path, file in stock(system).items()
         if paths.SAVED.fullmatch(path)
         and (
-            one.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
-            or (one.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/"))
+            file.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
+            or (file.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/"))
         )
-        and not is_built_link(path, one)
+        and not is_built_link(path, file)
     }
 
 
 def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[str]:
-    """The files that fit into an archive: essential ones first, then /etc, then those nearest to the top."""
+    """Return the paths that fit into the size and count limits of a configuration backup.
+
+    Essential files come first, then those in /etc, then those nearest to the root directory.
+    """
 
     def rank(path: str) -> tuple[bool, bool, int, int, str]:
         return (

@@ -1,4 +1,4 @@
-"""Takes a snapshot of each member daily and after each operation, for the day on which it dies."""
+"""Takes a configuration backup of each node daily and after each operation, in case the node dies."""
 
 from collections.abc import Collection, Sequence
 from contextlib import suppress
@@ -49,12 +49,15 @@ from provd.store.monitoring import node_readings
 
 @frozen(kw_only=True, eq=False)
 class DailyConfigBackups:
+    """The background job that backs up the configuration of each node, daily and after its operations."""
+
     fleet: Fleet
     access: ClusterAccess
     old_system: SystemReader
     is_on: bool = True
 
     def __attrs_post_init__(self) -> None:
+        """Register the background job."""
         # One host at a time, to spare memory and disk.
         self.fleet.background_jobs.add(
             ScheduledJob(
@@ -68,15 +71,16 @@ class DailyConfigBackups:
         )
 
     def obstacle(self, db: Db, host: Host) -> str:
-        """Why provd takes no snapshot of the host now. Empty: it does."""
+        """Return why provd takes no configuration backup of the host now, or an empty text if it can."""
         if not self.access.joins(host, db):
             return f"{host.hostname} is not in a cluster"
         return operations.busy(db, host) or ""
 
     async def take(self, host_id: HostId) -> None:
-        """Store a snapshot if it differs from the last one. A failure is recorded as the last attempt.
+        """Take a configuration backup of a host now, and store it if it differs from the last one.
 
-        Raises `Conflict` if there is an obstacle.
+        A failure is recorded as the job's last attempt. Raises `Conflict` if the host is busy or in no
+        cluster.
         """
         host, began = self.fleet.host(host_id), now()
         await self.fleet.background_jobs.report(
@@ -84,7 +88,10 @@ class DailyConfigBackups:
         )
 
     async def catch_up(self, host: Host) -> None:
-        """Take the first snapshot, or the one after an operation, without delay. It repeats no failure."""
+        """Take a host's first configuration backup, or the one after an operation, at once if it is due.
+
+        It does nothing if the job is deferred, the host is busy, or the last attempt failed.
+        """
         name = host.hostname
         record = self.fleet.background_jobs.record(SAVING, name) or Record(owed_since=now())
         if not record.failures and not self._deferral(name) and self._is_wanted(name, record):
@@ -92,12 +99,18 @@ class DailyConfigBackups:
                 await self.take(host.id)
 
     async def _save(self, host: Host) -> str:
-        """Returns why the host could not be read."""
+        """Read a node, and store a configuration backup if anything has changed. Warns of lost essential
+        files.
+
+        Returns why the node could not be read, or an empty text. Raises `Conflict` if it is not idle
+        throughout.
+        """
         host_id, began, read = host.id, now(), self.fleet.store.read
         last_operation = read(partial(self._require_idle, host_id))
         pinned = read(lambda db: config_backup.pinned(db, host_id))
 
         def require_unchanged(db: Db) -> None:
+            """Raise `Conflict` if an operation has run on the host since the backup began."""
             if self._require_idle(host_id, db) != last_operation:
                 raise Conflict(f"an operation has changed {host.hostname} meanwhile")
 
@@ -111,33 +124,37 @@ class DailyConfigBackups:
             await self._note_address(host, system, began)
         else:
             facts = evolve(facts, half_restored=True, half_revived=pinned.facts.revival is not None)
-        before, found, lost = await self._compare(host_id, system, cluster, facts)
-        if not found:
+        before, changed, lost = await self._compare(host_id, system, cluster, facts)
+        if not changed:
             read(require_unchanged)
             return ""
 
         def write(change: Change) -> None:
+            """Record the new backup with its changes and lost files, and prune the old backups."""
             require_unchanged(change.db)
             new = config_backup.add(change.db, host_id, None, facts, change.at)
             config_backup.set_tree(change.db, new, tree)
-            config_backup.set_changes(change.db, new, found)
-            message = f"saved its settings: {'; '.join(found)}"
+            config_backup.set_changes(change.db, new, changed)
+            message = f"saved its settings: {'; '.join(changed)}"
             change.note(NewActivity(event=Event.SNAPSHOT_SAVED, message=message, host_id=host_id))
             if lost and before is not None:
                 config_backup.set_lost(change.db, new, lost, before.id)
-                change.note(_loss(host, lost, before))
+                change.note(_lost_files_warning(host, lost, before))
             config_backup.prune(change.db)
 
         files = self.old_system.snapshots
         async with files.saving(with_cluster_files(system, cluster)) as tree:
             await self.fleet.change(write)
         await files.sweep()
-        if any(one.damaged for one in self.fleet.store.read(lambda db: config_backup.history(db, host_id))):
+        if any(past.damaged for past in self.fleet.store.read(lambda db: config_backup.history(db, host_id))):
             await files.verify()  # The new content may have healed them.
         return ""
 
     async def _note_address(self, host: Host, system: Settings, at: datetime) -> None:
-        """An option that the node already has is no wish for another address."""
+        """Mark the host's `address` option as used if the running node has that address already.
+
+        Such an option is then not taken as a request for another address.
+        """
 
         def write(db: Db) -> None:
             if hosts.get(db, host.id).options.address == option:
@@ -148,12 +165,16 @@ class DailyConfigBackups:
             await self.fleet.store.write(write)
 
     def _host(self, name: str) -> Host:
-        return next(one for one in self.fleet.store.read_cached(hosts.everyone) if one.hostname == name)
+        return next(host for host in self.fleet.store.read_cached(hosts.everyone) if host.hostname == name)
 
     def _subjects(self) -> list[str]:
-        """A former member stays, because its last success tells how current its saved settings are."""
+        """Return the names of the hosts that this job covers: the cluster's nodes, and hosts it has a record
+        of.
+
+        A former node stays, because its last success tells how current its configuration backup is.
+        """
         listed = self.fleet.store.read_cached(node_readings.everyone)
-        names = (one.hostname for one in self.fleet.store.read_cached(hosts.everyone))
+        names = (host.hostname for host in self.fleet.store.read_cached(hosts.everyone))
         return [
             name
             for name in names
@@ -161,6 +182,7 @@ class DailyConfigBackups:
         ]
 
     def _deferral(self, name: str) -> str:
+        """Return why the configuration backup of this host is put off, or an empty text if it is not."""
         record = self.fleet.background_jobs.record(SAVING, name)
         if not self.is_on:
             return "proxmox.snapshots is off"
@@ -171,25 +193,37 @@ class DailyConfigBackups:
         return host_deferral(self.fleet.store, name)
 
     def _is_wanted(self, name: str, record: Record) -> bool:
-        ended, lacks_whole = self.fleet.store.read_cached(_occasions, self._host(name).id)
+        """Whether a host needs a configuration backup before the daily one is due.
+
+        It does if an operation has ended since the last attempt, or if it lacks a complete backup and the
+        last attempt did not fail.
+        """
+        ended, lacks_whole = self.fleet.store.read_cached(_backup_triggers, self._host(name).id)
         if ended is not None and record.tried_at is not None and record.tried_at < ended <= now():
             return True
         return lacks_whole and not record.failures
 
     def _require_idle(self, host_id: HostId, db: Db) -> list[int]:
-        """Returns the ID of its last operation, if there is one."""
+        """Raise `Conflict` if the host is busy or in no cluster. Else return a list with its last operation's
+        ID.
+
+        The list is empty if the host has had no operation.
+        """
         if reason := self.obstacle(db, hosts.get(db, host_id)):
             raise Conflict(reason)
-        return [one.id for one in operations.latest(db, 1, host_id=host_id)]
+        return [operation.id for operation in operations.latest(db, 1, host_id=host_id)]
 
     async def _compare(
         self, host_id: HostId, system: Settings, cluster: Files, facts: NodeFacts
     ) -> tuple[ConfigBackup | None, list[str], list[str]]:
-        """The newest readable regular snapshot, the changes since then, and the lost essential files."""
+        """Compare a node's current configuration with its newest readable regular configuration backup.
+
+        Returns that backup or None, descriptions of the changes since then, and the lost essential files.
+        """
         history = self.fleet.store.read(lambda db: config_backup.history(db, host_id))
-        regular = [one for one in history if one.is_regular]
+        regular = [backup for backup in history if backup.is_regular]
         unread: list[str] = []
-        for last in (one for one in regular if facts.half_restored or not one.facts.half_restored):
+        for last in (backup for backup in regular if facts.half_restored or not backup.facts.half_restored):
             try:
                 stored = await self.old_system.snapshots.open(last)
             except StoreUnavailable:
@@ -198,20 +232,24 @@ class DailyConfigBackups:
                 unread = ["the one before cannot be read"]
                 continue
             before = own_part(stored)
-            found = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
-            found += cluster_changes(cluster_part(stored), cluster)
+            changed = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
+            changed += cluster_changes(cluster_part(stored), cluster)
             if facts.half_restored:  # What it lacks is an unfinished step, and no new loss.
-                return last, unread + found, []
+                return last, unread + changed, []
             if regular[0].facts.half_restored:
-                found.append("no restoring step is unfinished any more")
-            if any(one.id > last.id and one.facts.restore is Restore.CLEAN for one in history):
-                return last, unread + found, []  # The operator has chosen that loss.
-            return last, unread + found, await trio.to_thread.run_sync(lost_essentials, before, system)
+                changed.append("no restoring step is unfinished any more")
+            if any(backup.id > last.id and backup.facts.restore is Restore.CLEAN for backup in history):
+                return last, unread + changed, []  # The operator has chosen that loss.
+            return last, unread + changed, await trio.to_thread.run_sync(lost_essentials, before, system)
         return None, unread or ["for the first time"], []
 
 
 async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Settings, Files, NodeFacts]:
-    """With /etc/pve. The caller sets the deadline. Raises `OutsideFailed`."""
+    """Read all that a configuration backup has from an online node: its settings, /etc/pve and its facts.
+
+    It verifies that the node has the host's MAC address. The caller sets the deadline. Raises
+    `OutsideFailed`.
+    """
     admin = old_system.admin
     node = (await admin.cluster(None)).node(host.hostname)
     if node is None or not node.online:
@@ -232,12 +270,16 @@ async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Setti
 
 
 def _own(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]:
-    """A guest that provd has moved for a maintenance still belongs to its home."""
+    """Return the sorted IDs of the guests that belong to a host, given those that are `present` on it.
+
+    A guest that provd has moved for maintenance still belongs to its original node.
+    """
     at_home = {vmid for vmid in present if unfinished_steps.home_of(db, vmid) is None}
     return tuple(sorted(at_home | unfinished_steps.guests(db, host.id).keys()))
 
 
-def _loss(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:
+def _lost_files_warning(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:
+    """Return the warning that a host has lost essential files, which the backup `before` still has."""
     message = (
         f"{host.hostname} has lost essential files: {shown(lost)}. "
         f"provd keeps the saved settings {before.id}, which have them"
@@ -245,8 +287,11 @@ def _loss(host: Host, lost: Sequence[str], before: ConfigBackup) -> NewActivity:
     return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
 
 
-def _occasions(db: Db, host_id: HostId) -> tuple[datetime | None, bool]:
-    """When the host's last operation ended, and whether it is whole, but was not yet saved like that."""
-    ended = next((one.finished_at for one in operations.latest(db, 1, host_id=host_id)), None)
-    newest = next((one for one in config_backup.history(db, host_id) if one.is_regular), None)
+def _backup_triggers(db: Db, host_id: HostId) -> tuple[datetime | None, bool]:
+    """Return when the host's last operation ended, and whether it lacks a complete configuration backup.
+
+    It does if it has no regular backup, or if the newest was taken during a restore that has since finished.
+    """
+    ended = next((operation.finished_at for operation in operations.latest(db, 1, host_id=host_id)), None)
+    newest = next((backup for backup in config_backup.history(db, host_id) if backup.is_regular), None)
     return ended, newest is None or (newest.facts.half_restored and config_backup.pinned(db, host_id) is None)

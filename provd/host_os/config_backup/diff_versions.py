@@ -1,4 +1,4 @@
-"""Finds what has changed between two snapshots of a member. Nothing counts that changes by itself."""
+"""Finds what has changed between two configuration backups of a node. Ignores what changes by itself."""
 
 import json
 import re
@@ -26,32 +26,33 @@ _VOLATILE = re.compile(r"etc/\.git/.*|.*(\.log|_history|known_hosts(\.old)?|\.vi
 
 
 def with_machine(system: Settings, machine: Machine) -> Settings:
+    """Return the settings with the description of the hardware added, as provd/machine.json."""
     return Settings({**system.entries, _MACHINE: Entry.of(to_json(machine))})
 
 
 def machine_of(system: Settings) -> Machine | None:
-    """None: a rebuild took this snapshot."""
+    """Return the hardware description in a configuration backup, or None if a rebuild took that backup."""
     text = system.read(_MACHINE)
     return PARSER.structure(json.loads(text), Machine) if text else None
 
 
 def changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> list[str]:
-    """One line for each kind of change, like `changed files: /etc/hosts`."""
+    """Describe how two configuration backups differ, one line per kind, like `changed files: /etc/hosts`."""
     before, after = _lists(old, old_facts), _lists(new, new_facts)
-    found: dict[str, Collection[str]] = {}
+    by_kind: dict[str, Collection[str]] = {}
     for title, names in after.items():
-        found[f"new {title}"], found[f"removed {title}"] = names - before[title], before[title] - names
-    found["changed files"] = [
+        by_kind[f"new {title}"], by_kind[f"removed {title}"] = names - before[title], before[title] - names
+    by_kind["changed files"] = [
         f"/{path}"
         for path in _files(old) & _files(new)
         if old.files[path] != new.files[path]  # Owners and modes count, too.
     ]
-    lines = [f"{title}: {shown(sorted(map(one_line, names)))}" for title, names in found.items() if names]
+    lines = [f"{title}: {shown(sorted(map(one_line, names)))}" for title, names in by_kind.items() if names]
     return [*lines, *_others(old, old_facts, new, new_facts)]
 
 
 def lost_essentials(old: Settings, new: Settings) -> list[str]:
-    """The files that `new` lacks, although a member may need them."""
+    """Return the paths of the files that `old` has and `new` lacks, although a node may need them."""
     topics = paths.topics(old)
     return sorted(
         one_line(f"/{path}")
@@ -61,6 +62,10 @@ def lost_essentials(old: Settings, new: Settings) -> list[str]:
 
 
 def _files(system: Settings) -> set[str]:
+    """Return the paths of the files whose changes count: all but logs, histories and installation state.
+
+    Root's public SSH key always counts.
+    """
     return {
         path
         for path in system.files
@@ -69,21 +74,24 @@ def _files(system: Settings) -> set[str]:
 
 
 def _lists(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
+    """Return the names of a node's guests, disks, NICs, packages, files and more, by title, for comparing."""
     machine = machine_of(system)
     disks = machine.identity.disks if machine is not None else ()
     contents = machine.contents if machine is not None else {}
     return {
         "guests": frozenset(map(str, facts.guests)),
         "disks": frozenset(
-            f"{one.key} ({in_words(sorted(contents.get(one.device, ()), key=str)) or 'empty'})"
-            for one in disks
+            f"{disk.key} ({in_words(sorted(contents.get(disk.device, ()), key=str)) or 'empty'})"
+            for disk in disks
         ),
         "network cards": frozenset(f"{name} ({mac})" for mac, name in network.cards(system).items()),
         "ZFS pools": system.names("zfs-pools"),
         "volume groups": system.names("volume-groups"),
         "Ceph services": frozenset(filter(None, [facts.ceph.release, *facts.ceph.daemons])),
         "packages": system.names("wanted"),
-        "holds": frozenset(f"{one.name} {one.version}" for one in installed(system).values() if one.is_held),
+        "holds": frozenset(
+            f"{package.name} {package.version}" for package in installed(system).values() if package.is_held
+        ),
         "directories with data": frozenset(
             f"/{top[0]}" for path in stock(system) if (top := _DATA.match(path))
         ),
@@ -96,6 +104,7 @@ def _lists(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
 
 
 def _others(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> Iterator[str]:
+    """Yield a line for each change of the cluster membership, Debian release, disk layout or machine."""
     if old_facts.membership != new_facts.membership:
         yield "another node ID, number of votes or corosync link"
     if old.release != new.release:

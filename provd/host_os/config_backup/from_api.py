@@ -1,4 +1,4 @@
-"""Reads the settings of a member without an SSH key, from the system report of its API (pve-manager 9.2)."""
+"""Reads the settings of a node without an SSH key, from the system report of its API (pve-manager 9.2)."""
 
 import re
 from urllib.parse import quote
@@ -25,20 +25,27 @@ _FILE = re.compile(
 
 
 async def read_report(member: ApiClient, node: str) -> Settings:
-    """Raises `ClusterFailed`."""
+    """Read a node's settings through the API, from its system report, DNS and time.
+
+    Raises `ClusterFailed`.
+    """
     path = f"/nodes/{quote(node, safe='')}"
     report, dns, time = [await member.get(f"{path}/{part}") for part in ("report", "dns", "time")]
     return parse(report, dns, time, f"{member.name}{path}")
 
 
 def layout(system: Settings, hostname: str, known: Layout) -> Layout:
-    """Adds the domain and the time zone."""
+    """Return `known` with the domain from the system's /etc/hosts and its time zone, where it has them."""
     full = re.search(rf"(?mi)^[^#\n]*\s{re.escape(hostname)}\.([a-z0-9.-]+)", system.read("etc/hosts"))
     timezone = system.read("provd/timezone") or known.timezone
     return evolve(known, domain=full[1].lower() if full else known.domain, timezone=timezone)
 
 
 def parse(report: object, dns: object, time: object, asked: str) -> Settings:
+    """Build `Settings` from the API's replies with a node's system report, DNS settings and time zone.
+
+    Raises `ClusterFailed`, which names the request `asked`, if the report is invalid or has no network file.
+    """
     if not isinstance(report, str) or not isinstance(dns, dict) or not isinstance(time, dict):
         raise unexpected(asked, "no system report")
     report = _DIRECTORY.sub("", report.encode(errors="replace").decode())
@@ -70,7 +77,7 @@ def parse(report: object, dns: object, time: object, asked: str) -> Settings:
         "release": [release[1]] if release else [],
         "cmdline": [output.get("cat /proc/cmdline", "")],
         "installed": re.findall(r"(?m)^(\S+): \d", output.get("pveversion --verbose", "")),
-        "cards": [f"{card.name} {card.mac}" for card in parse_ip_address(physical)],
+        "cards": [f"{nic.name} {nic.mac}" for nic in parse_ip_address(physical)],
         "interfaces": re.findall(r"(?m)^\d+: ([^:@\s]+)", addresses),
         "addresses": [addresses],
         "storages": [output.get("pvesm status", "")],

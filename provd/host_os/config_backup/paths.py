@@ -13,7 +13,7 @@ SSHD_CONFIG = re.compile(r"etc/ssh/sshd_config(\.d/.*\.conf)?")
 
 
 class Topic(StrEnum):
-    """The value is shown to people."""
+    """What a file is for. The value is shown to people."""
 
     INSTALLATION = "files of the old installation"
     MERGED = "files of which only some lines come back"
@@ -95,7 +95,7 @@ STOCK = re.compile(
     |pam\.d/common-.*|apparmor\.d/.*|dpkg/.*) | root/\.(bashrc|profile)""",
     re.VERBOSE,
 )
-"""Every system has these, but no package records their original content."""
+"""The files that every system has, but whose original content no package records."""
 
 SAVED = re.compile(
     r"""(?!etc/(corosync|alternatives|rc.\.d|lvm/archive)/|(.*/)?(\.cache|__pycache__)/
@@ -105,19 +105,19 @@ SAVED = re.compile(
     | var/lib/dkms/mok\.\w+""",
     re.VERBOSE | re.DOTALL,
 )
-"""The places from which files can come back. The key in /etc/corosync gives access to all nodes."""
+"""The places from which files can be restored. Not /etc/corosync: its key gives access to all nodes."""
 
 ALWAYS_READ = re.compile(
     r"etc/apt/.*|etc/resolv\..*|etc/lvm/lvm\.conf|(etc|usr(/local)?/lib)/systemd/system/.*"
 )
-"""Additions whose content decides what comes back."""
+"""The additions that are always read, because their content decides what is restored."""
 
 _CHOOSES_VERSIONS = re.compile(r"Default-Release|::Proxy", re.IGNORECASE)
 _LVM_FILTER = re.compile(
     r"devices \{\n\s*# added by pve-manager .*\n"
     r"(\s*(# )?global_filter=\[(\"r\|/dev/(zd|rbd|nbd)\.\*\|\",?)+\]\n)+\s*\}\n"
 )
-"""pve-manager adds this to /etc/lvm/lvm.conf on every node."""
+"""The section that pve-manager adds to /etc/lvm/lvm.conf on every node."""
 
 _NOT_OWN = re.compile(
     r"(provd|proc|sys|dev|run|tmp|s?bin|lib\w*|usr(?!/local/)|var/(log|run)|etc/pve)(/|$)|$"
@@ -126,37 +126,43 @@ _PATH = re.compile(r"(?<![\w/.:$}-])/(\w[\w./@+-]*\w)")
 
 
 def topic_of(path: str) -> Topic:
+    """Return what a file is for, by its path alone. A path that no pattern matches is an addition."""
     return next((topic for topic, pattern in _COMPILED.items() if pattern.fullmatch(path)), Topic.ADDITIONS)
 
 
 def references(system: Settings) -> Mapping[str, Topic]:
-    """Shell patterns for the files that essential settings name, wherever they are."""
-    found = {path.lstrip("/"): topic for path, topic in _references(system)}
+    """Return shell patterns for the files that essential settings refer to, each with its topic.
+
+    They include the targets of links. Paths of the system itself, like /usr/bin, are left out, except for the
+    signing keys of package sources.
+    """
+    named = {path.lstrip("/"): topic for path, topic in _references(system)}
     for path, entry in system.files.items():
-        topic = found.get(path) or topic_of(path)
+        topic = named.get(path) or topic_of(path)
         if entry.link and topic not in (Topic.INSTALLATION, Topic.MERGED, Topic.ADDITIONS):
-            found.setdefault(interfaces.resolve(path, entry.link), topic)
+            named.setdefault(interfaces.resolve(path, entry.link), topic)
     keys = {
         key for path in system.files if topic_of(path) is Topic.SOURCES for key in signing_keys(system, path)
     }
-    return {path: topic for path, topic in found.items() if path in keys or not _NOT_OWN.match(path)}
+    return {path: topic for path, topic in named.items() if path in keys or not _NOT_OWN.match(path)}
 
 
 def _references(system: Settings) -> Iterator[tuple[str, Topic]]:
+    """Yield each path or pattern that network, udev, mount, apt or storage settings name, with its topic."""
     for path in interfaces.files(system):
-        yield from ((one, Topic.NETWORK) for one in _PATH.findall("\n".join(system.lines(path))))
+        yield from ((name, Topic.NETWORK) for name in _PATH.findall("\n".join(system.lines(path))))
     yield from ((pattern, Topic.NETWORK) for pattern in interfaces.sourced_patterns(system))
     for path in system.files:
         if path.startswith(("etc/udev/rules.d/", "etc/modprobe.d/", "etc/vzdump.conf")):
-            yield from ((one, topic_of(path)) for one in _PATH.findall("\n".join(system.lines(path))))
+            yield from ((name, topic_of(path)) for name in _PATH.findall("\n".join(system.lines(path))))
         elif path in ("etc/fstab", "etc/crypttab") or path.endswith(".mount"):
             option = r"(?i)\b(?:cred|credentials|secretfile|identityfile|keyscript|header)=(/[^,\s]+)"
-            yield from ((one, Topic.KEYS) for one in re.findall(option, system.read(path)))
+            yield from ((name, Topic.KEYS) for name in re.findall(option, system.read(path)))
         elif path.startswith("etc/apt/apt.conf"):
             program = re.findall(r'(?i)Proxy-?Auto-?Detect\s+"(/[^"]+)"', "\n".join(system.lines(path)))
-            yield from ((one, Topic.APT) for one in program)
+            yield from ((name, Topic.APT) for name in program)
         elif topic_of(path) is Topic.SOURCES:
-            yield from ((one, Topic.APT) for one in signing_keys(system, path))
+            yield from ((key, Topic.APT) for key in signing_keys(system, path))
     yield from ((key, Topic.KEYS) for _, _, key in system.rows("etc/crypttab", 3) if key.startswith("/"))
     yield from ((key, Topic.KEYS) for key in re.findall(r"file://(/.*)", system.read("provd/zfs-keys")))
     for directory in system.lines("provd/directories"):
@@ -164,40 +170,49 @@ def _references(system: Settings) -> Iterator[tuple[str, Topic]]:
 
 
 def signing_keys(system: Settings, path: str) -> list[str]:
-    """The files that the sources in a file name."""
+    """Return the paths of the `signed-by` keys in an apt source file, without the leading slash."""
     named = re.findall(r"(?i)signed-by(?:=([^\s\]]+)|: *(.+))", "\n".join(system.lines(path)))
-    return [key[1:] for one in named for key in re.split(r"[,\s]+", "".join(one)) if key.startswith("/")]
+    return [key[1:] for pair in named for key in re.split(r"[,\s]+", "".join(pair)) if key.startswith("/")]
 
 
 def untouched(system: Settings) -> set[str]:
-    """The files that are as the installer left them, although no package records their content."""
+    """Return the files that are as the installer left them, although no package records their content."""
     return set(filter(STOCK.fullmatch, system.lines("provd/older")))
 
 
 def topics(system: Settings) -> Mapping[str, Topic]:
-    """The topic of each file, also of those whose content was not read."""
-    found = {path: topic_of(path) for path in (*system.sizes("files"), *system.files)}
+    """Return the topic of each file by path, also of those whose content was not read.
+
+    An addition that an essential setting refers to gets the topic of that setting.
+    """
+    by_path = {path: topic_of(path) for path in (*system.sizes("files"), *system.files)}
     for pattern, topic in references(system).items():
-        for path in interfaces.matching(found, pattern):
+        for path in interfaces.matching(by_path, pattern):
             # The keys of CephFS are among the files that a join writes.
-            if found[path] is Topic.ADDITIONS or (topic is Topic.KEYS and path.startswith("etc/ceph/")):
-                found[path] = topic
+            if by_path[path] is Topic.ADDITIONS or (topic is Topic.KEYS and path.startswith("etc/ceph/")):
+                by_path[path] = topic
     for path, entry in system.files.items():
-        if path.startswith("etc/apt/apt.conf") and found[path] is Topic.ADDITIONS:
-            found[path] = Topic.APT if _CHOOSES_VERSIONS.search(entry.text) else Topic.ADDITIONS
+        if path.startswith("etc/apt/apt.conf") and by_path[path] is Topic.ADDITIONS:
+            by_path[path] = Topic.APT if _CHOOSES_VERSIONS.search(entry.text) else Topic.ADDITIONS
     plain = encode(_LVM_FILTER.sub("", system.read(LVM)))
-    if md5(plain, usedforsecurity=False).hexdigest() == system.defaults.get(LVM) and LVM in found:
-        found[LVM] = Topic.INSTALLATION
-    return found | dict.fromkeys(interfaces.files(system), Topic.INTERFACES)
+    if md5(plain, usedforsecurity=False).hexdigest() == system.defaults.get(LVM) and LVM in by_path:
+        by_path[LVM] = Topic.INSTALLATION
+    return by_path | dict.fromkeys(interfaces.files(system), Topic.INTERFACES)
 
 
 def is_package_link(path: str, entry: Entry) -> bool:
-    """Packages create most of these, for example to enable their units."""
+    """Whether an entry is a symbolic link into /lib, /usr/lib or /usr/share.
+
+    Packages create most of these, for example to enable their units.
+    """
     return bool(entry.link and re.match(r"lib/|usr/(lib|share)/", interfaces.resolve(path, entry.link)))
 
 
 def needed_by_unit(system: Settings, path: str) -> list[str]:
-    """The files that a unit of systemd runs or reads, or that its link names. Empty for other files."""
+    """Return the files that a systemd unit runs, reads or activates, or that its link points to.
+
+    The result is empty for other files.
+    """
     if "/systemd/system/" not in path or path not in system.files:
         return []
     if link := system.files[path].link:
@@ -205,6 +220,8 @@ def needed_by_unit(system: Settings, path: str) -> list[str]:
     elif path.endswith((".timer", ".path", ".socket")):
         named = [f"{path.rpartition('.')[0]}.service"]
     else:
-        lines = (one for one in system.lines(path) if re.match(r"(Exec\w+|EnvironmentFile) *= *[^-\s]", one))
-        named = [one for line in lines for one in _PATH.findall(line)]
-    return [re.sub(r"^(s?bin|lib)/", r"usr/\1/", one) for one in named]
+        lines = (
+            line for line in system.lines(path) if re.match(r"(Exec\w+|EnvironmentFile) *= *[^-\s]", line)
+        )
+        named = [name for line in lines for name in _PATH.findall(line)]
+    return [re.sub(r"^(s?bin|lib)/", r"usr/\1/", name) for name in named]

@@ -1,4 +1,4 @@
-"""Reads the system that a rebuild erases, from the running member or from its snapshot."""
+"""Reads the system that a rebuild erases, from the running node or from its configuration backup."""
 
 from attrs import evolve, frozen
 
@@ -29,7 +29,7 @@ from provd.store.database import Store
 
 @frozen
 class SystemReader:
-    """The system that a rebuild erases."""
+    """Reads the system that a rebuild erases, and plans what is restored from it."""
 
     admin: ClusterAdmin
     connection: ClusterConnection
@@ -39,13 +39,16 @@ class SystemReader:
     archives: Archives
 
     async def present(self, host: Host) -> Present:
-        """The settings of a running member. Raises `OutsideFailed`."""
+        """Read a running node's address and settings over SSH, as host options. Raises `OutsideFailed`."""
         await self.admin.cluster(None)  # finds the member's address
         async with self.admin.open_node(host.hostname) as session:
             return await read_present(session.run, host.options)
 
     async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> Settings | None:
-        """The files of a snapshot. None: it has none. Raises `Incomplete` if they cannot be read."""
+        """Load the node's own files from a configuration backup, or return None if there are none.
+
+        Raises `Incomplete` if they are damaged or encrypted with another key.
+        """
         if snapshot is None or not snapshot.has_archive:
             return None
         try:
@@ -58,21 +61,29 @@ class SystemReader:
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
     async def open(self, snapshot: ConfigBackup) -> Settings:
-        """Raises `StoreError` and `ProfileFailed`."""
+        """Load the node's own files from a configuration backup, without the cluster's files in /etc/pve.
+
+        They are adapted to other NICs if the backup has a mapping for them. Raises `StoreError` and
+        `ProfileFailed`.
+        """
         old = own_part(await self.snapshots.open(snapshot))
         return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)
 
     async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:
-        """The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`."""
+        """Read the settings of a running node over SSH, or through the API if provd has no SSH key.
+
+        The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`.
+        """
         if self.admin.key is None:
             return await read_report(await self.connection.member(password), node)
         async with self.admin.open_node(node) as session:
             return await read_settings(session.run, detail)
 
     def plan(self, host: Host, old: Settings, restore: Restore, archive_room: int | None = None) -> Plan:
-        """What the options of the host or its server type name does not come from the old system.
+        """Build the plan of what a rebuild restores from the `old` system.
 
-        `archive_room` None: what provd can archive of a running member now.
+        What the options of the host or its server type set does not come from the old system. If
+        `archive_room` is None, it is what provd can archive of a running node now.
         """
         if archive_room is None:
             archive_room = self.archives.room() if self.admin.key is not None else 0
@@ -92,7 +103,11 @@ class SystemReader:
         return plan
 
     def needs_free_repository(self, host: Host) -> bool:
-        """For a member that restores nothing: its cluster has no subscription, and its profile is silent."""
+        """Whether a node that restores nothing should get the no-subscription repository.
+
+        It should if provd created the cluster without a subscription, and the profile sets no repository or
+        key.
+        """
         cluster, profile = self.store.read_cached(created_cluster.get), self.profiles.of(host)
         is_named = profile.repositories or profile.subscription_key
         return cluster is not None and cluster.no_subscription and not is_named

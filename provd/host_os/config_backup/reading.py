@@ -1,4 +1,4 @@
-"""Lists and downloads what provd has kept of a host. It has secrets, and its names are untrusted."""
+"""Lists and downloads the saved files of a host. They contain secrets, and their names are untrusted."""
 
 import re
 from collections.abc import Iterator
@@ -27,7 +27,10 @@ BATCH = 1000
 
 @frozen
 class Threaded(Generic[T]):
-    """For `async for`: takes each item in a worker thread. It needs no closing."""
+    """Adapts a blocking iterator to `async for`: it takes each item in a worker thread.
+
+    It needs no closing.
+    """
 
     _items: Iterator[T]
 
@@ -43,56 +46,67 @@ class Threaded(Generic[T]):
 
 @frozen(eq=False)
 class SavedFiles:
-    """Paths have no slash at either end. The folder `""` is everything.
+    """Read access to the files in the configuration backups and archives of hosts.
 
-    A snapshot has the output of programs in the folder `provd`. A folder does not always have an entry.
-    All methods and streams raise `StoreError`: `ContentDamaged` and `OtherSealingKey` say why. Snapshots of
-    earlier releases can also raise `ProfileFailed`.
+    Paths have no slash at either end. The folder `""` is everything. A configuration backup has the output of
+    programs in the folder `provd`. A folder does not always have an entry.
+
+    All methods and streams raise `StoreError`: `ContentDamaged` and `OtherSealingKey` say why. Configuration
+    backups of earlier releases can also raise `ProfileFailed`.
     """
 
     _snapshots: ConfigBackupFiles
     _archives: Archives
 
     def snapshots(self, host: Host) -> list[ConfigBackup]:
-        """Newest first."""
+        """Return the configuration backups of a host, newest first."""
         return self._snapshots.store.read(lambda db: snapshots.history(db, host.id))
 
     def archives(self, host: Host) -> list[Archive]:
-        """Newest first. They have their own IDs."""
+        """Return the archives of a host, newest first. Their IDs are separate from those of backups."""
         return self._archives.of(host)
 
     def entries(
         self, saved: Saved, folder: str = "", seen: set[bytes] | None = None
     ) -> Threaded[list[tuple[str, Entry]]]:
-        """The folder and all below it, in batches and without content. An archive can have a million.
+        """Stream the paths and entries of a folder and all below it, in batches and without content.
 
-        See `trees.read` for `seen`.
+        An archive can have a million. See `trees.read` for `seen`.
         """
         return Threaded(_batches(self._below(saved, folder, seen)))
 
     def named(self, saved: Saved, name: str, seen: set[bytes]) -> Threaded[str]:
-        """The paths that end with this name, which can be a pattern."""
+        """Stream the paths whose last part is `name`, which can be a shell pattern."""
         fits = re.compile(translate(name)).match
         paths = (path for path, _ in self._below(saved, "", seen))
         return Threaded(path for path in paths if (own := path.rpartition("/")[2]) == name or fits(own))
 
     async def entry(self, saved: Saved, path: str) -> Entry:
-        """Raises `NotFound`."""
+        """Return the entry with exactly this path in an archive or configuration backup.
+
+        Raises `NotFound`.
+        """
         found = (entry for name, entry in self._below(saved, path) if name == path)
         return await _first(found, path)
 
     def content(self, entry: Entry) -> Threaded[bytes]:
-        """Of a file."""
+        """Stream the content of a file in pieces."""
         return Threaded(entry.pieces())
 
     async def tar(self, saved: Saved, folder: str = "", *, gzip: bool = False) -> Threaded[bytes]:
-        """The folder, with full paths. Raises `NotFound` if it has nothing."""
+        """Stream a folder as a tar file with full paths, optionally gzipped.
+
+        Raises `NotFound` if it has nothing.
+        """
         entries = self._below(saved, folder)
         plain = as_tar(chain([await _first(entries, folder)], entries))
         return Threaded(gathered(gzipped(plain) if gzip else plain))
 
     async def verify(self, saved: Saved, folder: str = "") -> None:
-        """Call it before a download, so that damage is an error and does not break that off."""
+        """Read all content below a folder, and raise `ContentDamaged` with the path of a damaged file.
+
+        Call it before a download, so that damage is an error and does not break the download off.
+        """
 
         def read() -> None:
             for path, entry in self._below(saved, folder):
@@ -107,6 +121,7 @@ class SavedFiles:
     def _below(
         self, saved: Saved, folder: str, seen: set[bytes] | None = None
     ) -> Iterator[tuple[str, Entry]]:
+        """Yield the path and entry of a folder and all below it. Blocks: iterate in a worker thread."""
         found = (
             self._archives.entries(saved, seen)
             if isinstance(saved, Archive)
@@ -119,11 +134,13 @@ class SavedFiles:
 
 
 async def _first(items: Iterator[T], path: str) -> T:
+    """Return the first item, taken in a worker thread. Raises `NotFound` for `path` if there is none."""
     async for item in Threaded(items):
         return item
     raise NotFound(f"/{one_line(path)} is not among the saved files")
 
 
 def _batches(items: Iterator[T]) -> Iterator[list[T]]:
+    """Yield the items in lists of up to `BATCH`."""
     while batch := list(islice(items, BATCH)):
         yield batch

@@ -14,32 +14,37 @@ _NUMBER = re.compile(r"[0-9]{1,20}")
 
 @frozen(slots=False)
 class Settings:
-    """All names and contents are untrusted."""
+    """The files of a system, and facts about it as provd/NAME. All names and contents are untrusted."""
 
     entries: Files = field(repr=False)
 
     def read(self, path: str) -> str:
-        """The text of a file, like etc/fstab. Empty: it is not there."""
+        """Return the text of a file, like etc/fstab, or an empty text if it is not there."""
         return self.entries[path].text if path in self.entries else ""
 
     def lines(self, path: str) -> Sequence[str]:
-        """Without comments and empty lines."""
+        """Return the stripped lines of a file, without comments and empty lines."""
         return [line for line in map(str.strip, self.read(path).splitlines()) if line[:1] not in ("", "#")]
 
     def rows(self, path: str, columns: int) -> Sequence[Sequence[str]]:
-        """The first words of each line. Missing ones are empty."""
+        """Return the first `columns` words of each line of a file, except comments.
+
+        Missing words are empty.
+        """
         return [(line.split() + [""] * columns)[:columns] for line in self.lines(path)]
 
     def names(self, fact: str) -> frozenset[str]:
+        """Return the first word of each line of the fact provd/`fact`, such as the names of ZFS pools."""
         return frozenset(name for (name,) in self.rows(f"provd/{fact}", 1))
 
     def sizes(self, fact: str) -> Mapping[str, int]:
-        """Reads a list of sizes and paths, which have a null byte at their end."""
+        """Return the sizes by path that provd/`fact` lists, as null-terminated records `SIZE PATH`."""
         rows = (row.lstrip(" ").partition(" ") for row in self.read(f"provd/{fact}").split("\0"))
         return {path: int(size) for size, _, path in rows if _NUMBER.fullmatch(size)}
 
     @cached_property
     def files(self) -> Files:
+        """The system's files and links by path, without directories and without the facts in provd/."""
         return {
             path: entry
             for path, entry in self.entries.items()
@@ -48,7 +53,7 @@ class Settings:
 
     @cached_property
     def defaults(self) -> Mapping[str, str]:
-        """The checksums of configuration files as their packages ship them."""
+        """The MD5 checksums of configuration files as their packages ship them, by path."""
         return {path: checksum for checksum, path in self.rows("provd/defaults", 2)}
 
     @property
@@ -58,15 +63,19 @@ class Settings:
 
     @property
     def source(self) -> str:
-        """`ssh` or `api`. Empty: an older provd saved it, and only the mounts can be restored."""
+        """How the system was read: `ssh` or `api`.
+
+        It is empty if an older provd saved it, and only the mounts can be restored.
+        """
         return self.read("provd/source").strip()
 
     @property
     def ceph(self) -> CephServices:
+        """The system's Ceph release and daemons. Both are empty without Ceph."""
         release, *daemons = self.read("provd/ceph").split() or [""]
         return CephServices(release=release, daemons=tuple(daemons))
 
 
 def listing(sizes: Mapping[str, int]) -> Entry:
-    """What `Settings.sizes` reads."""
+    """Return a file that lists these sizes and paths, in the format that `Settings.sizes` reads."""
     return Entry.of("".join(f"{size} {path}\0" for path, size in sizes.items()))

@@ -18,10 +18,10 @@ from provd.system.keys import MASTER_BYTES, Seal
 CHUNK = 1 << 20
 """The most bytes of a file that are handled at once."""
 IN_MEMORY = 4 << 20
-"""For all files of one transfer or snapshot."""
+"""The most bytes kept in memory for all files of one transfer or configuration backup."""
 
 DIRECTORY: ContextVar[Path | None] = ContextVar("spool directory", default=None)
-"""The daemon sets it, because /tmp can be in memory."""
+"""The directory for temporary files. The daemon sets it, because /tmp can be in memory."""
 
 
 @frozen
@@ -30,13 +30,16 @@ class Body:
 
     size: int
     digest: str
-    """SHA-256."""
+    """The SHA-256 of the content, in hexadecimal."""
     pieces: Callable[[], Iterator[bytes]] = field(eq=False, repr=False)
-    """Blocks. Each piece has at most `CHUNK` bytes."""
+    """Yields the content in pieces of at most `CHUNK` bytes. Blocks."""
 
 
 class Spool:
-    """Its file has no name and a key of its own. It lasts as long as a `Body` refers to it."""
+    """Temporary storage for file contents: in memory up to a limit, and then in an encrypted file.
+
+    The file has no name and a key of its own. It lasts as long as a `Body` refers to it.
+    """
 
     def __init__(self) -> None:
         self._room = IN_MEMORY
@@ -44,7 +47,10 @@ class Spool:
         self._file: IO[bytes] | None = None
 
     def keep(self, size: int, pieces: Iterable[bytes]) -> bytes | Body:
-        """Blocks: call in a worker thread. Raises `ProfileFailed`."""
+        """Store a file's content. Returns the bytes if they fit in memory, or else a `Body` that reads them.
+
+        Blocks: call in a worker thread. Raises `ProfileFailed` if the disk cannot be written.
+        """
         if size <= min(CHUNK, self._room):
             self._room -= size
             return b"".join(pieces)
@@ -55,6 +61,7 @@ class Spool:
         return Body(size, digest.hexdigest(), partial(self._read, places))
 
     def _append(self, sealed: bytes) -> tuple[int, int]:
+        """Append an encrypted piece to the temporary file, and return its offset and length there."""
         try:
             if self._file is None:
                 self._file = TemporaryFile(dir=DIRECTORY.get(), buffering=0)  # noqa: SIM115
@@ -67,6 +74,7 @@ class Spool:
         return offset, len(sealed)
 
     def _read(self, places: Iterable[tuple[int, int]]) -> Iterator[bytes]:
+        """Yield the decrypted pieces at these offsets and lengths of the temporary file."""
         for offset, length in places:
             assert self._file is not None
             yield self._seal.open(os.pread(self._file.fileno(), length, offset), "spool")

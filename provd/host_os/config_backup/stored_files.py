@@ -1,4 +1,4 @@
-"""The files of snapshots, in provd's database."""
+"""Stores the files of configuration backups in provd's database."""
 
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, suppress
@@ -23,22 +23,30 @@ from provd.system.keys import Seal
 
 @frozen(eq=False)
 class ConfigBackupFiles:
+    """Stores, loads and verifies the encrypted files of configuration backups."""
+
     store: Store
     seal: Seal
     _writing: trio.Lock = field(init=False, factory=trio.Lock)
 
     @asynccontextmanager
     async def saving(self, system: Settings) -> AsyncIterator[int]:
-        """Store the files. The block has to give their tree to a snapshot, or they are deleted again."""
+        """Store the files of a system, and yield the ID of their tree while holding the write lock.
+
+        The block has to assign the tree to a configuration backup, or the files are deleted again.
+        """
         entries = (
-            (path, one, trees.list_pieces(one.pieces()) if path.startswith("provd/") else one.pieces())
-            for path, one in in_order(system.entries)
+            (path, entry, trees.list_pieces(entry.pieces()) if path.startswith("provd/") else entry.pieces())
+            for path, entry in in_order(system.entries)
         )
         async with self._writing:
             yield await trio.to_thread.run_sync(trees.write, Writer(self.store, self.seal), entries)
 
     def entries(self, snapshot: ConfigBackup, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
-        """Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`."""
+        """Yield the path and entry of everything in a configuration backup. See `trees.read` for `seen`.
+
+        Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`.
+        """
         files = trio.from_thread.run_sync(self.store.read, lambda db: config_backup.files(db, snapshot.id))
         if isinstance(files, int):
             yield from trees.read(Reader(self.store.path, self.seal), files, seen)
@@ -46,10 +54,10 @@ class ConfigBackupFiles:
             yield from in_order(unpack(self.seal.open(*files)))
 
     async def open(self, snapshot: ConfigBackup) -> Settings:
-        """Verifies all content. Additions that are damaged are left out, and listed in `provd/damaged`.
+        """Load a configuration backup, verify all its content, and record any damage.
 
-        Snapshots share their content, so an older one would rarely have them.
-        Raises `StoreError` and `ProfileFailed`.
+        Additions that are damaged are left out, and listed in `provd/damaged`. Backups share their content,
+        so an older one would rarely have them. Raises `StoreError` and `ProfileFailed`.
         """
         try:
             system = await trio.to_thread.run_sync(self._load, snapshot)
@@ -61,13 +69,19 @@ class ConfigBackupFiles:
             await self._note_damage(snapshot)
         return system
 
-    async def _note_damage(self, snapshot: ConfigBackup) -> None:
-        if snapshot.tree is not None and not snapshot.damaged:
+    async def _note_damage(self, backup: ConfigBackup) -> None:
+        """Mark a configuration backup as damaged, unless the database is unavailable."""
+        if backup.tree is not None and not backup.damaged:
             with suppress(StoreUnavailable):
-                await self.store.write(partial(content.set_damaged, tree=snapshot.tree, damaged=True))
+                await self.store.write(partial(content.set_damaged, tree=backup.tree, damaged=True))
 
-    def _load(self, snapshot: ConfigBackup) -> Settings:
-        files, room, damaged = dict(self.entries(snapshot)), IN_MEMORY, {}
+    def _load(self, backup: ConfigBackup) -> Settings:
+        """Read and verify all files of a configuration backup, and keep the smallest ones in memory. Blocks.
+
+        Raises `ContentDamaged` if a fact or an essential file is damaged. Other damaged files are left out,
+        and listed in `provd/damaged`.
+        """
+        files, room, damaged = dict(self.entries(backup)), IN_MEMORY, {}
         for path, entry in sorted(files.items(), key=lambda item: item[1].size):
             try:
                 if entry.size <= min(CHUNK, room):
@@ -88,24 +102,28 @@ class ConfigBackupFiles:
         return system
 
     async def sweep(self) -> None:
-        """Delete the content that no snapshot has."""
+        """Delete the stored content that no configuration backup uses."""
         async with self._writing:
             await content.sweep(self.store, self.seal, config_backup.trees)
 
     async def convert(self) -> None:
-        """Give the readable snapshots of earlier releases a tree. Their tar.gz file only opens as a whole."""
-        for snapshot in self.store.read(config_backup.of_earlier_releases):
+        """Convert the readable configuration backups of earlier releases from a tar.gz file to a tree of
+        chunks.
+
+        A tar.gz file only opens as a whole.
+        """
+        for backup in self.store.read(config_backup.of_earlier_releases):
             try:
-                system = await self.open(snapshot)
+                system = await self.open(backup)
             except StoreUnavailable:
                 raise
             except (StoreError, ProfileFailed):
                 continue
             async with self.saving(system) as tree:
-                await self.store.write(partial(config_backup.set_tree, snapshot_id=snapshot.id, tree=tree))
+                await self.store.write(partial(config_backup.set_tree, snapshot_id=backup.id, tree=tree))
 
     async def verify(self) -> None:
-        """Read all content, and record which snapshots are damaged."""
+        """Read all stored content, and record which configuration backups are damaged."""
 
         def record(db: Db) -> None:
             for tree in config_backup.trees(db):

@@ -34,6 +34,7 @@ _END = bytes(tarfile.BLOCKSIZE)
 
 
 def _digest(content: bytes | Body) -> str:
+    """Return the SHA-256 of content in memory or on disk, in hexadecimal."""
     return content.digest if isinstance(content, Body) else sha256(content).hexdigest()
 
 
@@ -43,24 +44,25 @@ class Entry:
 
     _content: bytes | Body = field(default=b"", eq=_digest)
     mode: int = 0o644
-    """With an ACL, the bits of the group are its mask."""
+    """The permission bits. With an ACL, the bits of the group are its mask."""
     link: str = ""
     is_directory: bool = False
     user: str = ""
-    """Empty: the owner has no name, or provd has made the entry."""
+    """The name of the owner. Empty if the owner has no name, or provd has made the entry."""
     group: str = ""
     uid: int = 0
     gid: int = 0
     acl: str = ""
-    """Sorted lines like `user:backup:r--`."""
+    """The access ACL, as sorted lines like `user:backup:r--`."""
     default_acl: str = ""
     capabilities: str = ""
     """The attribute security.capability, in hexadecimal."""
     modified: int = field(default=0, eq=False)
-    """Seconds since 1970."""
+    """The modification time, in seconds since 1970."""
 
     @classmethod
     def of(cls, text: str) -> "Entry":
+        """Return a regular file with this text and the default attributes."""
         return cls(encode(text))
 
     @property
@@ -73,7 +75,7 @@ class Entry:
         return _digest(self._content)
 
     def pieces(self) -> Iterator[bytes]:
-        """The content. Blocks if it is not in memory."""
+        """Yield the content in pieces of at most `CHUNK` bytes. Blocks if it is not in memory."""
         content = self._content
         if isinstance(content, Body):
             return content.pieces()
@@ -81,7 +83,7 @@ class Entry:
 
     @property
     def content(self) -> bytes:
-        """Only for small files: it loads all of it."""
+        """The whole content, loaded into memory. Use it only for small files."""
         return b"".join(self._content.pieces()) if isinstance(self._content, Body) else self._content
 
     @property
@@ -89,7 +91,11 @@ class Entry:
         return self.content.decode(errors="surrogateescape")
 
     def matches(self, other: "Entry | None") -> bool:
-        """Whether `other` is what this entry should become. Owners count by name, if both have one."""
+        """Whether `other` has this entry's content, link target, mode, ACL, capabilities and owner.
+
+        Only the target counts for a link. Owners are compared by name if both have one, and otherwise by ID,
+        where an ID of 0 in this entry matches any.
+        """
         if other is None or (self.digest, self.link) != (other.digest, other.link):
             return False
         return bool(self.link) or (
@@ -104,25 +110,27 @@ Files = Mapping[str, Entry]
 
 
 def encode(text: str) -> bytes:
-    """Bytes that were no UTF-8 stay as they were."""
+    """Encode a text as UTF-8. Bytes that were not valid UTF-8 when it was decoded stay as they were."""
     return text.encode(errors="surrogateescape")
 
 
 def parents(path: str) -> list[str]:
-    """The nearest comes first."""
+    """Return the directories above a path, the nearest first."""
     return [path.rsplit("/", levels)[0] for levels in range(1, path.count("/") + 1)]
 
 
 def is_below(path: str, directory: str) -> bool:
+    """Whether `path` is `directory` itself or lies inside it."""
     return f"{path}/".startswith(f"{directory}/")
 
 
 def unreadable(why: object) -> ProfileFailed:
+    """Return the error which says that the files cannot be read, and why."""
     return ProfileFailed(f"the files cannot be read: {one_line(str(why))}")
 
 
 class _Input:
-    """A stream as a file for `tarfile`, which would load a header of any size."""
+    """Presents a stream as a file to `tarfile`, and limits headers, which that would load in any size."""
 
     def __init__(self, read: Callable[[int], bytes]) -> None:
         self._read, self._position = read, 0
@@ -133,13 +141,17 @@ class _Input:
         return self._position
 
     def seek(self, position: int) -> None:
+        """Skip forward to a position by reading. Raises `ProfileFailed` for an earlier position."""
         if position < self._position:
             raise unreadable("a header is invalid")
         for _ in self.pieces(position - self._position):
             pass
 
     def read(self, size: int) -> bytes:
-        """For headers."""
+        """Read header bytes for `tarfile`, and note the end marker.
+
+        Raises `ProfileFailed` over the size limit.
+        """
         self.header_room -= size
         if size < 0 or self.header_room < 0:
             raise unreadable("a header is too large")
@@ -148,19 +160,30 @@ class _Input:
         return block
 
     def pieces(self, size: int) -> Iterator[bytes]:
+        """Yield exactly the next `size` bytes, in pieces.
+
+        Raises `ProfileFailed` if the stream ends too early.
+        """
         for left in range(size, 0, -CHUNK):
-            piece = self._some(min(left, CHUNK))
+            piece = self._read_up_to(min(left, CHUNK))
             if len(piece) < min(left, CHUNK):
                 raise unreadable("they end too early")
             yield piece
 
     def finish(self) -> None:
-        """Only padding may follow the end. `tarfile` takes an invalid header for the end, too."""
-        rest = self._some(LARGEST_HEADER)
+        """Raise `ProfileFailed` unless the end marker was read and only padding follows it.
+
+        `tarfile` takes an invalid header for the end, too.
+        """
+        rest = self._read_up_to(LARGEST_HEADER)
         if not self.has_ended or any(rest) or len(rest) == LARGEST_HEADER:
             raise unreadable("a header is invalid")
 
-    def _some(self, size: int) -> bytes:
+    def _read_up_to(self, size: int) -> bytes:
+        """Read up to `size` bytes, and advance the position.
+
+        Raises `ProfileFailed` if decompression fails.
+        """
         try:
             piece = self._read(size)
         except (EOFError, gzip.BadGzipFile, zlib.error) as exc:
@@ -170,9 +193,11 @@ class _Input:
 
 
 def members(read: Callable[[int], bytes]) -> Iterator[tuple[str, Entry, int, Iterator[bytes]]]:
-    """The path, attributes, size and content of each member. The content ends with the next member.
+    """Yield the path, attributes, size and content of each member of an untrusted tar stream.
 
-    `read` returns less than it is asked for only at the end. Blocks. Raises `ProfileFailed`.
+    The content can be read only until the next member. Devices and pipes are skipped. `read` returns less
+    than it is asked for only at the end. Blocks. Raises `ProfileFailed` for an unsafe path or an invalid
+    header.
     """
     stream = _Input(read)
     try:
@@ -197,7 +222,10 @@ def members(read: Callable[[int], bytes]) -> Iterator[tuple[str, Entry, int, Ite
 
 
 def _entry(member: tarfile.TarInfo) -> Entry:
+    """Return an `Entry` with the attributes in a tar header, but without content."""
+
     def acl(key: str) -> str:
+        """Return the sorted lines of an ACL in the header. An access ACL without a mask counts as none."""
         lines = sorted(filter(None, re.split("[,\n]", member.pax_headers.get(key, ""))))
         return "\n".join(lines) if key == _DEFAULT_ACL or "mask::" in "".join(lines) else ""
 
@@ -217,9 +245,9 @@ def _entry(member: tarfile.TarInfo) -> Entry:
 
 
 def unpack(archive: bytes | io.BufferedIOBase) -> dict[str, Entry]:
-    """Reads a tar.gz file. Blocks: call in a worker thread. Skips devices and pipes.
+    """Read a tar.gz file into entries by path, within the size limits. Skips devices and pipes.
 
-    Raises `ProfileFailed`.
+    Blocks: call in a worker thread. Raises `ProfileFailed`.
     """
     files, room, spool = {}, LARGEST_ARCHIVE, Spool()
     with gzip.open(io.BytesIO(archive) if isinstance(archive, bytes) else archive) as plain:
@@ -241,12 +269,15 @@ def unpack(archive: bytes | io.BufferedIOBase) -> dict[str, Entry]:
 
 
 def in_order(files: Files) -> list[tuple[str, Entry]]:
-    """tar sets the owner of a directory when it leaves it, so its files must follow it directly."""
+    """Return the paths and entries, sorted so that each directory is directly followed by its contents.
+
+    tar needs that order, because it sets the owner of a directory when it leaves it.
+    """
     return sorted(files.items(), key=lambda item: item[0].split("/"))
 
 
 def as_tar(entries: Iterable[tuple[str, Entry]]) -> Iterator[bytes]:
-    """Blocks."""
+    """Yield the bytes of an uncompressed tar file with these entries. Blocks."""
     for path, entry in entries:
         yield _header(path, entry).tobuf(tarfile.PAX_FORMAT, "utf-8", "surrogateescape")
         yield from entry.pieces()
@@ -255,6 +286,7 @@ def as_tar(entries: Iterable[tuple[str, Entry]]) -> Iterator[bytes]:
 
 
 def _header(path: str, entry: Entry) -> tarfile.TarInfo:
+    """Build the tar header for an entry, with its ACLs and capabilities as PAX headers."""
     member = tarfile.TarInfo(path)
     if entry.link or entry.is_directory:
         member.type = tarfile.SYMTYPE if entry.link else tarfile.DIRTYPE
@@ -273,14 +305,14 @@ def _header(path: str, entry: Entry) -> tarfile.TarInfo:
 
 
 def gzipped(pieces: Iterable[bytes]) -> Iterator[bytes]:
-    """Blocks."""
+    """Yield the bytes compressed with gzip, at the fastest level. Blocks."""
     compressor = zlib.compressobj(1, wbits=zlib.MAX_WBITS | 16)
     yield from map(compressor.compress, pieces)
     yield compressor.flush()
 
 
 def gathered(pieces: Iterable[bytes], size: int = CHUNK) -> Iterator[bytes]:
-    """The same bytes in pieces of at least that size, except for the last."""
+    """Yield the same bytes in pieces of at least `size`, except for the last."""
     pending = bytearray()
     for piece in pieces:
         pending += piece
@@ -292,5 +324,5 @@ def gathered(pieces: Iterable[bytes], size: int = CHUNK) -> Iterator[bytes]:
 
 
 def pack(files: Files) -> bytes:
-    """A tar.gz file, only for a few small files."""
+    """Return a tar.gz file with these files, built in memory. Use it only for a few small files."""
     return b"".join(gzipped(as_tar(in_order(files))))

@@ -17,12 +17,12 @@ from provd.host_os.scripts import Run, cause, run_script
 from provd.proxmox.ssh.shell import shell
 
 PIECE = 1 << 19
-"""Bytes in the output of one command."""
+"""The most bytes of an archive that one command downloads."""
 UPLOAD_PIECE = 4 << 20
-"""Bytes in the input of one command."""
+"""The size in bytes at which an upload is split across commands."""
 
 READERS = trio.CapacityLimiter(40)
-"""For the threads that use `Incoming`. They wait for a host, whose login needs other threads."""
+"""The limiter for the threads that use `Incoming`. They wait for a host, whose login needs other threads."""
 
 PACK = resources(__package__).joinpath("pack.sh").read_text()
 
@@ -79,12 +79,16 @@ _REMOVE = 'rm -rf "$work"\n'
 
 
 class Incoming(io.BufferedIOBase):
-    """What a host sends, as a file for a worker thread of Trio. `receive` returns nothing at the end."""
+    """A download from a host as a blocking file, for a worker thread.
+
+    `receive` returns no bytes at the end.
+    """
 
     def __init__(self, receive: Callable[[], Awaitable[bytes]]) -> None:
         self._receive, self._pending = receive, bytearray()
 
     def read(self, size: int | None = -1, /) -> bytes:
+        """Block until `size` bytes have arrived, and return them. Returns fewer only at the end."""
         assert size is not None
         while len(self._pending) < size and (piece := trio.from_thread.run(self._receive)):
             self._pending += piece
@@ -94,12 +98,18 @@ class Incoming(io.BufferedIOBase):
 
 
 async def read_facts(run: Run, script: str, *values: str) -> dict[str, Entry]:
-    """What a script writes into the directory $d, as provd/NAME. It runs in the root directory, $r."""
+    """Run a script on the host, and download the files that it writes into the directory $d, as provd/NAME.
+
+    It runs in the root directory, $r, with `values` as its arguments. Raises `ProfileFailed`.
+    """
     return await _Download(run, script + _PACK_FACTS, values).unpack()
 
 
 async def upload(run: Run, files: Files, links: Sequence[str] = ()) -> None:
-    """Those of `links` that lead nowhere are removed again."""
+    """Write files to the host with their owners and modes, by uploading and unpacking a tar.gz file.
+
+    Those of `links` that lead nowhere are removed again. Raises `ProfileFailed`.
+    """
     name, sent = secrets.token_hex(8), 0
     pieces = tar.gathered(tar.gzipped(tar.as_tar(tar.in_order(files))), UPLOAD_PIECE)
     piece = await trio.to_thread.run_sync(next, pieces, b"")
@@ -112,9 +122,9 @@ async def upload(run: Run, files: Files, links: Sequence[str] = ()) -> None:
 
 
 async def fetch(run: Run, wanted: Collection[str]) -> tar.Files:
-    """These files and directories, and those above them for owner and mode. What has gone is left out.
+    """Download files and directories from the host, with their parent directories for owner and mode.
 
-    Raises `ProfileFailed` if one cannot be read.
+    Paths that do not exist are left out. Raises `ProfileFailed` if one cannot be read.
     """
     if not wanted:
         return {}
@@ -126,7 +136,7 @@ async def fetch(run: Run, wanted: Collection[str]) -> tar.Files:
 
 @define
 class _Download:
-    """The first command packs an archive, and each one sends a piece of it."""
+    """The download of a tar.gz file over several commands: the first packs it, and each sends a piece."""
 
     run: Run
     script: str
@@ -137,10 +147,15 @@ class _Download:
     _size: int = 1
 
     async def unpack(self) -> dict[str, Entry]:
+        """Run the script on the host, download the archive that it packs, and return its entries by path."""
         self._name = secrets.token_hex(8)
         return await trio.to_thread.run_sync(tar.unpack, Incoming(self._receive), limiter=READERS)
 
     async def _receive(self) -> bytes:
+        """Download the next piece of the archive, or return no bytes at the end. Raises `ProfileFailed`.
+
+        The first call also runs the script that packs the archive.
+        """
         if self._received >= self._size:
             return b""
         script = f"{_BEGIN}{self.script}sent={self._received}\n{_SEND}"

@@ -16,7 +16,7 @@ from provd.store.host_os.content import Reader, Writer
 
 SHORTEST_LIST_CHUNK = 1 << 12
 LINES_PER_CHUNK = 64
-"""On average, after the shortest size."""
+"""How many lines a chunk of a list has on average, after it has reached the shortest size."""
 
 _STORED = "mode link is_directory user group uid gid acl default_acl capabilities modified"
 """The fields of `Entry` in a line. Those with their default are left out."""
@@ -25,17 +25,18 @@ _LINE = re.compile(rb"[^\n\0]{1,4096}[\n\0]?|[\n\0]+")
 
 
 def write(writer: Writer, entries: Iterable[tuple[str, Entry, Iterable[bytes]]]) -> int:
-    """Each entry comes with its path and its content. Returns the ID of the tree."""
-    lines = (_line(writer, *one) for one in entries)
+    """Store entries, each given with its path and content, as a new tree, and return the tree's ID."""
+    lines = (_store_entry(writer, *item) for item in entries)
     return writer.finish([writer.put(chunk) for chunk in _cut(lines)])
 
 
 def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
-    """In the order of writing. An entry reads its content only on demand.
+    """Yield the paths and entries of a tree, in the order of writing. An entry reads its content on demand.
 
     `seen` collects the chunks of the list, and those in it are left out. Versions share most of their list,
     so a search through all of them costs little more than through one.
-    Both raise `ContentDamaged`, `OtherSealingKey` and `StoreUnavailable`.
+
+    This function and the entries raise `ContentDamaged`, `OtherSealingKey` and `StoreUnavailable`.
     """
     for chunk_id in reader.root(tree):
         if seen is not None and chunk_id in seen:
@@ -48,11 +49,12 @@ def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[
 
 
 def list_pieces(content: Iterable[bytes]) -> Iterator[bytes]:
-    """Cuts a list so that a new or removed line changes only the piece around it."""
+    """Split a listing into chunks, so that a new or removed line changes only the chunk around it."""
     return _cut(line[0] for piece in _at_line_ends(content) for line in _LINE.finditer(piece))
 
 
 def _at_line_ends(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield the same bytes, split so that each piece ends after a newline or null byte where it has one."""
     rest = b""
     for piece in pieces:
         end = max(piece.rfind(b"\n"), piece.rfind(b"\0")) + 1 or len(piece)
@@ -62,7 +64,7 @@ def _at_line_ends(pieces: Iterable[bytes]) -> Iterator[bytes]:
 
 
 def _cut(lines: Iterable[bytes]) -> Iterator[bytes]:
-    """The content of a line decides whether a chunk ends after it, not its position."""
+    """Group lines into chunks. A line's checksum, not its position, decides whether a chunk ends after it."""
     chunk = bytearray()
     for line in lines:
         chunk += line
@@ -74,7 +76,8 @@ def _cut(lines: Iterable[bytes]) -> Iterator[bytes]:
         yield bytes(chunk)
 
 
-def _line(writer: Writer, path: str, entry: Entry, content: Iterable[bytes]) -> bytes:
+def _store_entry(writer: Writer, path: str, entry: Entry, content: Iterable[bytes]) -> bytes:
+    """Store the content of an entry as chunks, and return its line of JSON for the tree's list."""
     size, digest, ids = 0, sha256(), []
     for piece in content:
         size += len(piece)
@@ -85,4 +88,5 @@ def _line(writer: Writer, path: str, entry: Entry, content: Iterable[bytes]) -> 
 
 
 def _pieces(reader: Reader, ids: Iterable[str]) -> Iterator[bytes]:
-    return (reader.chunk(bytes.fromhex(one)) for one in ids)
+    """Yield the content of the chunks with these hexadecimal IDs."""
+    return (reader.chunk(bytes.fromhex(chunk_id)) for chunk_id in ids)

@@ -17,20 +17,23 @@ from provd.host_os.restore import mounts
 from provd.host_os.scripts import Run
 
 LARGE = 64 << 20
-"""Such a file is in no sum, so that it does not keep its whole directory out of the archive."""
+"""The size from which a file is listed apart from its directory, which may then still fit into the archive.
+"""
 
 _SCRIPT = f"large={LARGE}\n" + files(__package__).joinpath("unpackaged_files.sh").read_text()
 _COVERED = f"large={LARGE}\n" + files(__package__).joinpath("covered.sh").read_text()
 _RECORD = re.compile(r"([fldstopmx]) ([0-9]{1,20}) ([0-9]{1,10}) (\S+) (.+)", re.DOTALL)
 _NO_DISK = ("proc", "sys", "dev", "run", "etc/pve")
 COPIES = "var/lib/provd-copies"
-"""provd's copies of itself. They are no part of a system, and a new one gets them again."""
+"""The directory with the backups of provd. They are no part of a system, and a new one gets them again."""
 
 _ALTERNATIVE = "*"
-"""In place of a package: the link belongs to update-alternatives."""
+"""Stands in place of a package name for a link that belongs to update-alternatives."""
 
 
 class Kind(StrEnum):
+    """The type of a listed file, and how it relates to the installed packages."""
+
     FILE = "f"
     LINK = "l"
     EMPTY_DIRECTORY = "d"
@@ -39,24 +42,31 @@ class Kind(StrEnum):
     TREE = "t"
     """A directory with too many files to list. Its path ends with a slash."""
     ORPHANED = "o"
-    """No source offers its package."""
+    """A file of a package that no source offers."""
     PACKAGED = "p"
-    """Only in /etc and among the keys of apt."""
+    """A file of a package. These are listed only in /etc and among the keys of apt."""
     MODIFIED = "m"
     DELETED = "x"
 
 
 @frozen
 class Found:
+    """A record in the list of files on the system disks."""
+
     kind: Kind
     size: int = 0
     links: int = 1
+    """The number of hard links."""
     package: str = ""
     """The package that has the file, or the target of the link."""
 
 
 async def read_stock(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
-    """`seconds` is the time for the data outside the system's directories. Raises `ProfileFailed`."""
+    """List the files on a host's system disks that no package brings back, and the data that mounts hide.
+
+    Returns the lists as facts in provd/. `orphans` are the packages that no source offers. `seconds` is the
+    time limit for the data outside the system's directories. Raises `ProfileFailed`.
+    """
     directories = mounts.KeptDirectories.of(system)
     kept = directories.is_kept
     skipped = {
@@ -69,48 +79,55 @@ async def read_stock(run: Run, system: Settings, orphans: Collection[str], secon
         mounts.storage_directories(system), 2
     )
     apart = "\n".join(f"{path.count('/') + 1 + more} {path}/" for path, more in sorted(depths.items()))
-    found = await transfer.read_facts(run, _SCRIPT, str(seconds), " ".join(sorted(orphans)), apart, *patterns)
-    for error in Settings(found).lines("provd/errors"):
+    facts = await transfer.read_facts(run, _SCRIPT, str(seconds), " ".join(sorted(orphans)), apart, *patterns)
+    for error in Settings(facts).lines("provd/errors"):
         # A file server that is down fails at its mount point.
         if not error.endswith("No such file or directory") and not any(
-            f"./{one}'" in error for one in skipped
+            f"./{path}'" in error for path in skipped
         ):
             raise ProfileFailed(f"not all files could be listed: {one_line(error)}")
-    covering = [one for one in mount_points(system) if not directories.has(one.rpartition("/")[0])]
+    covering = [target for target in mount_points(system) if not directories.has(target.rpartition("/")[0])]
     if seconds and covering:
-        found |= await transfer.read_facts(run, _COVERED, str(seconds), *covering)
-    return {path: entry for path, entry in found.items() if path != "provd/errors"}
+        facts |= await transfer.read_facts(run, _COVERED, str(seconds), *covering)
+    return {path: entry for path, entry in facts.items() if path != "provd/errors"}
 
 
 def mount_points(system: Settings) -> Sequence[str]:
-    """Without the root directory, and without those of the kernel and the cluster."""
-    found = (target.lstrip("/") for target in mounts.mounted(system))
-    return sorted(one for one in found if one and one.isprintable() and _is_on_disk(one))
+    """Return a system's sorted mount points, without /, those of the kernel, and /etc/pve."""
+    targets = (target.lstrip("/") for target in mounts.mounted(system))
+    return sorted(target for target in targets if target and target.isprintable() and _is_on_disk(target))
 
 
 def apart_from_trees(system: Settings) -> Sequence[str]:
-    """The mount points and large files in summed directories. The sums leave them out."""
-    found = stock(system)
-    large = (path for path, one in found.items() if one.kind is not Kind.TREE and one.size >= LARGE)
+    """Return the mount points and large files inside directories that are listed only with a total size.
+
+    Those totals leave them out. The result also has the large files that mounts hide.
+    """
+    listed = stock(system)
+    large = (path for path, file in listed.items() if file.kind is not Kind.TREE and file.size >= LARGE)
     hidden = [path for path in covered.sizes(system) if not path.endswith("/")]
     return hidden + [
         path
         for path in (*mount_points(system), *large)
-        if any(f"{parent}/" in found for parent in parents(path))
+        if any(f"{parent}/" in listed for parent in parents(path))
     ]
 
 
 def find_patterns(directories: Iterable[str]) -> Sequence[str]:
-    """For `find -path`."""
+    """Escape paths as literal patterns for `find -path`. Those with unprintable characters are left out."""
     return [re.sub(r"[][*?\\]", r"\\\g<0>", path) for path in sorted(directories) if path.isprintable()]
 
 
 def _is_on_disk(path: str) -> bool:
+    """Whether a path is outside /proc, /sys, /dev, /run and /etc/pve."""
     return not any(is_below(path, top) for top in _NO_DISK)
 
 
 def stock(system: Settings) -> Mapping[str, Found]:
-    """By path. Empty: it was saved by a release that had no such list."""
+    """Return the listed files of the system disks by path, as `read_stock` has recorded them.
+
+    The result is empty if a release without such a list saved the system.
+    """
     found: dict[str, Found] = {}
     for record in system.read("provd/stock").split("\0"):
         if row := _RECORD.fullmatch(record):  # A later record of a path says more than an earlier one.
@@ -119,13 +136,13 @@ def stock(system: Settings) -> Mapping[str, Found]:
 
 
 def is_built_link(path: str, found: Found) -> bool:
-    """Whether update-alternatives or update-ca-certificates has made it."""
+    """Whether a file is a link that update-alternatives or update-ca-certificates has made."""
     return found.package == _ALTERNATIVE or (found.kind is Kind.LINK and path.startswith("etc/ssl/certs/"))
 
 
 def empty_directories(system: Settings) -> Sequence[str]:
-    """Those that can come back."""
-    empty = (path for path, one in stock(system).items() if one.kind is Kind.EMPTY_DIRECTORY)
+    """Return the empty directories of a system that can be restored."""
+    empty = (path for path, file in stock(system).items() if file.kind is Kind.EMPTY_DIRECTORY)
     return [
         path
         for path in empty

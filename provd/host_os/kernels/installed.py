@@ -1,4 +1,4 @@
-"""Reads the installed kernels, as a part of the question for updates."""
+"""Reads the installed kernels, as a part of the query for updates."""
 
 import re
 from collections import defaultdict
@@ -15,11 +15,18 @@ _PACKAGE = re.compile(rf"(?:proxmox|pve)-(kernel|headers)-({_RELEASE.pattern})(?
 
 
 def has_half_purged(found: Mapping[str, Sequence[str]]) -> bool:
-    """dpkg shows `p` for what it should purge, then `H` for half installed or `F` for half configured."""
+    """Whether dpkg has begun to purge a kernel package, and has not finished.
+
+    dpkg shows `p` for what it should purge, then `H` for half installed or `F` for half configured.
+    """
     return any(line.startswith(("pH", "pF")) for line in found["kernel_package"])
 
 
 def parse_kernels(found: Mapping[str, Sequence[str]]) -> Iterator[Kernel]:
+    """Yield the installed kernels from a node's facts, each with its packages and added drivers.
+
+    A kernel is marked as wanted if a pin, a hold or another package needs it, or if that could not be read.
+    """
     wanted = set(_RELEASE.findall(" ".join([*found["pin"], *found["wanted"]])))
     packages, with_image = defaultdict[str, list[str]](list), set[str]()
     for line in found["kernel_package"]:

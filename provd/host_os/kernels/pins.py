@@ -1,4 +1,4 @@
-"""Says why a pin holds a kernel back, and whether a restart can end it."""
+"""Says why a pin holds a kernel back, and whether a reboot can remove the pin."""
 
 from collections.abc import Mapping
 
@@ -15,7 +15,11 @@ RESET_DEFAULT = (
 
 
 def describe(name: str, pin: Pin, failed: Mapping[str, str]) -> str:
-    """`failed` has a node for each kernel whose trial has failed."""
+    """Return a message which says that the node `name` is kept on an old kernel, and what the newer one
+    lacks.
+
+    `failed` has a node for each kernel whose trial has failed.
+    """
     cause = "A pin" if pin.can_unpin else "The default of its boot loader"
     message = f"{cause} keeps {name} on kernel {pin.kernel}, so it lacks the fixes of {pin.newer}."
     if pin.newer in failed:
@@ -26,6 +30,10 @@ def describe(name: str, pin: Pin, failed: Mapping[str, str]) -> str:
 
 
 def advise(pin: Pin, failed: Mapping[str, str]) -> str:
+    """Return advice on how to get a node from its pinned kernel to the newer one.
+
+    `failed` has a node for each kernel whose trial has failed.
+    """
     if not pin.can_unpin:
         return RESET_DEFAULT
     if not pin.is_installed:
@@ -38,12 +46,16 @@ def advise(pin: Pin, failed: Mapping[str, str]) -> str:
 
 
 def check_unpin(name: str, found: Updates) -> Check:
+    """Check whether a reboot may remove the kernel pin of the node `name`.
+
+    It may not if the boot loader's default chooses the kernel, or if the running kernel is not installed.
+    """
     if not found.kernel_pinned:
         return ok(NAME, f"{name} has no pinned kernel.")
     if not found.can_unpin:
         message = f"The default of its boot loader chooses the kernel of {name}, and provd only ends a pin."
         return impossible(NAME, message, advice=RESET_DEFAULT)
-    if found.kernel not in {one.release for one in found.kernels}:
+    if found.kernel not in {kernel.release for kernel in found.kernels}:
         message = f"{name} could not return to kernel {found.kernel}, which is no longer installed."
         return impossible(NAME, message, advice=f"First run `provd host restart {name}`.")
     return ok(NAME, f"The pin of {found.next_kernel} ends if kernel {found.newest_kernel} works.")

@@ -1,4 +1,4 @@
-"""Removes old kernels. dpkg runs detached on the member, as apt does for an update."""
+"""Removes old kernels. dpkg runs detached on the node, as apt does for an update."""
 
 from collections.abc import Sequence
 from importlib.resources import files
@@ -16,16 +16,23 @@ LAST_LINES = 6
 
 
 async def begin(run: Run, name: str, running: str, kernels: Sequence[Kernel]) -> None:
-    """No-op if the run with this name has begun. Raises `ClusterFailed`."""
+    """Start to purge the packages of `kernels` on a node, as the background run `name`.
+
+    `running` is the release of the running kernel. It does nothing if that run has begun. Raises
+    `ClusterFailed`.
+    """
     done = await run(
-        commands.detach_command(name, _SCRIPT, running, *(" ".join(one.packages) for one in kernels))
+        commands.detach_command(name, _SCRIPT, running, *(" ".join(kernel.packages) for kernel in kernels))
     )
     if done.exit_status != 0:
         raise ClusterFailed(f"dpkg could not be started: {done.last_lines}")
 
 
 async def wait(run: Run, name: str) -> bool:
-    """False: the run has not begun. Raises `ClusterFailed`, also if dpkg has failed."""
+    """Wait until the kernel removal `name` has succeeded and return True, or False if it has not begun.
+
+    Raises `ClusterFailed`, also if dpkg has failed.
+    """
     lines: list[str] = []
     while (done := await run(commands.log_command(name, len(lines)))).exit_status != commands.NOT_STARTED:
         log = parse_log(done)

@@ -13,28 +13,35 @@ _PATTERNS = {"all", "regex", "glob"}
 
 @define
 class _Interfaces:
+    """The parsed content of /etc/network/interfaces."""
+
     settings: defaultdict[str, defaultdict[str, list[str]]] = field(
         factory=lambda: defaultdict(lambda: defaultdict(list))
     )
     """The words of each key of each interface. The key `iface` has its families and methods."""
     started: set[str] = field(factory=set)
+    """The interfaces that are brought up at boot."""
 
     def below(self, *names: str) -> set[str]:
-        """These interfaces, and all that they are built on."""
-        found, pending = set(), list(names)
+        """Return these interfaces, and all ports, bond slaves and VLAN parents that they are built on."""
+        reached, pending = set(), list(names)
         while pending:
-            if (name := pending.pop()) not in found:
-                found.add(name)
+            if (name := pending.pop()) not in reached:
+                reached.add(name)
                 pending += [word for key in _LOWER for word in self.settings[name][key]]
                 pending.append(name.partition(".")[0])
-        return found
+        return reached
 
     def holders(self, address: str) -> list[str]:
+        """Return the names of the interfaces to which the file gives this IP address."""
         return [name for name, keys in self.settings.items() if address in map(_plain, keys["address"])]
 
 
 def differences(found: Mapping[str, Sequence[str]]) -> Iterator[str]:
-    """Each one completes the sentence `The file ...`. `found` has the facts of facts.sh."""
+    """Yield each way in which /etc/network/interfaces differs from the running management network.
+
+    Each text completes the sentence `The file ...`. `found` has the facts of facts.sh.
+    """
     file = _parse(found["interfaces"])
     for address, device in _management(found, file).items():
         holders = file.holders(address)
@@ -48,23 +55,29 @@ def differences(found: Mapping[str, Sequence[str]]) -> Iterator[str]:
             yield from _other_gateway(file, holders, device, found["gateway"])
 
 
-def _management(found: Mapping[str, Sequence[str]], file: _Interfaces) -> dict[str, str]:
-    """The running addresses of its host name, or else the one that provd has reached, with devices."""
-    rows = (line.partition(" ") for line in found["address"])
+def _management(facts: Mapping[str, Sequence[str]], file: _Interfaces) -> dict[str, str]:
+    """Return the node's running management addresses, each with its interface.
+
+    They are those of its host name, or else the one at which provd has reached it.
+    """
+    rows = (line.partition(" ") for line in facts["address"])
     # A VPN or a loopback address does not come from the file.
     running = {
         _plain(address): device
         for address, _, device in rows
         if device != "lo" and (device in file.settings or device.startswith(("vmbr", "bond", "e")))
     }
-    own = {address: running[address] for address in map(_plain, found["own"]) if address in running}
-    reached = (one for one in map(_plain, found["reached"]) if not one.startswith("127."))
-    return own or {one: running[one] for one in reached if one in running}
+    own = {address: running[address] for address in map(_plain, facts["own"]) if address in running}
+    reached = (ip for ip in map(_plain, facts["reached"]) if not ip.startswith("127."))
+    return own or {ip: running[ip] for ip in reached if ip in running}
 
 
 def _other_ports(
     file: _Interfaces, holders: Sequence[str], device: str, ports: Sequence[str]
 ) -> Iterator[str]:
+    """Yield a difference if the file connects the `holders` of an address to none of the running bridge
+    ports.
+    """
     bridges = file.below(device) | {device}
     running = [words[1:] for words in map(str.split, ports) if words[0] in bridges]
     wanted = file.below(*holders)
@@ -73,6 +86,7 @@ def _other_ports(
 
 
 def _other_slaves(file: _Interfaces, holders: Sequence[str], slaves: Sequence[str]) -> Iterator[str]:
+    """Yield a difference for each bond under `holders` to which the file gives none of its running slaves."""
     for bond in sorted(file.below(*holders)):
         wanted = set(file.settings[bond]["bond-slaves"]) - {"none"}
         running = [name for words in map(str.split, slaves) if words[0] == bond for name in words[1:]]
@@ -83,6 +97,7 @@ def _other_slaves(file: _Interfaces, holders: Sequence[str], slaves: Sequence[st
 def _other_gateway(
     file: _Interfaces, holders: Sequence[str], device: str, routes: Sequence[str]
 ) -> Iterator[str]:
+    """Yield a difference if the file gives `holders` another IPv4 gateway than `device` has now."""
     running = [
         gateway for gateway, _, through in (line.partition(" ") for line in routes) if through == device
     ]
@@ -92,6 +107,7 @@ def _other_gateway(
 
 
 def _parse(lines: Sequence[str]) -> _Interfaces:
+    """Parse the lines of /etc/network/interfaces into the options of each interface, and those that start."""
     file, name = _Interfaces(), ""
     for key, *words in filter(None, (line.partition("#")[0].split() for line in lines)):
         if key == "auto" or key.startswith("allow-"):
@@ -104,7 +120,9 @@ def _parse(lines: Sequence[str]) -> _Interfaces:
 
 
 def _plain(address: str) -> str:
-    """Without its prefix length, and in the short form of IPv6."""
+    """Return an IP address without its prefix length, and in the short form of IPv6. Other text stays as it
+    is.
+    """
     try:
         return str(ip_interface(address).ip)
     except ValueError:

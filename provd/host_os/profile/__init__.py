@@ -1,1 +1,5 @@
-"""Sets up an installed host as its profile describes."""
+"""Sets up an installed host as its profile describes.
+
+The model of a profile is in `provd.domain.provisioning`. Restoring the files of an old system is in
+`provd.host_os.restore`.
+"""

@@ -27,6 +27,8 @@ from provd.store.host_os import profile_steps
 
 @frozen
 class HostProfiles:
+    """Looks up the profile that applies to a host."""
+
     server_types: ServerTypes
 
     @property
@@ -35,9 +37,10 @@ class HostProfiles:
         return self.server_types.path.with_name("scripts")
 
     def of(self, host: Host) -> Profile:
-        """As it is now. Without its server type, a host has only its own settings.
+        """Return a host's current profile: its own settings on top of those of its server type, if it has
+        one.
 
-        Other products than Proxmox VE have no profile: they have other repositories and no bridge.
+        Products other than Proxmox VE have no profile: they have other repositories and no bridge.
         """
         if self.server_types.product_of(host) is not Product.PVE:
             return NO_PROFILE
@@ -46,7 +49,11 @@ class HostProfiles:
         return host.options.profile.over(base) if host.options.profile is not None else base
 
     async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:
-        """The host's addresses for the second and further corosync links. The caller sets the deadline."""
+        """Return the host's addresses for the second and further corosync links.
+
+        They come from its `links` option, or else from the network of its profile. The caller sets the
+        deadline.
+        """
         interfaces = self.of(context.host).network or ()
         if context.host.options.links is not None:
             return context.host.options.links
@@ -56,37 +63,44 @@ class HostProfiles:
 
 
 async def take_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
-    """Take those that are left. Raises `Incomplete` if any has failed."""
+    """Run those profile steps on the host that this operation has not run yet, and return a summary.
+
+    A failed step does not stop the others. Raises `Incomplete` at the end if any has failed.
+    """
     if not steps:
         return "its profile has none"
     titles, state = [step.title for step in steps], context.host.state
 
     def plan(change: Change) -> None:
+        """Record the steps as planned, and log that the setup begins."""
         profile_steps.plan(change.db, context.operation.id, [(title, state) for title in titles])
         change.note(context.activity(Event.PROFILE_STARTED, f"setting up: {', '.join(titles)}"))
 
     await context.fleet.change(plan)
-    taken = {one.title for one in context.profile_steps if one.outcome is not None}
+    taken = {record.title for record in context.profile_steps if record.outcome is not None}
     for step in steps:
         if step.title not in taken:
-            await _take(context, run, step)
-    results = [one for one in context.profile_steps if one.title in titles]
-    failed = [one for one in results if one.outcome is Outcome.FAILED]
-    summary = "; ".join(f"{one.title}: {one.detail}" for one in failed or results)
+            await _run_step(context, run, step)
+    results = [record for record in context.profile_steps if record.title in titles]
+    failed = [record for record in results if record.outcome is Outcome.FAILED]
+    summary = "; ".join(f"{record.title}: {record.detail}" for record in failed or results)
     if failed:
         raise Incomplete(summary)
     return summary
 
 
-async def _take(context: OperationContext, run: Run, step: Step) -> None:
-    """A step that fails is a warning, because the host works without it."""
+async def _run_step(context: OperationContext, run: Run, step: Step) -> None:
+    """Run one profile step within its time limit, and record its outcome.
+
+    A failure is only logged as a warning, because the host works without the step.
+    """
     outcome, detail = Outcome.FAILED, f"it took longer than {duration(step.seconds)}"
     with trio.move_on_after(step.seconds):
         try:
             outcome, detail = Outcome.DONE, await step.take(run) or "no change needed"
         except ProfileFailed as exc:
             detail = str(exc)
-    news = (
+    activity = (
         context.activity(Event.PROFILE_APPLIED, f"{step.title}: {detail}")
         if outcome is Outcome.DONE
         else context.activity(
@@ -96,6 +110,6 @@ async def _take(context: OperationContext, run: Run, step: Step) -> None:
 
     def finish(change: Change) -> None:
         profile_steps.finish(change.db, context.operation.id, step.title, outcome, detail)
-        change.note(news)
+        change.note(activity)
 
     await context.fleet.change(finish)

@@ -1,4 +1,4 @@
-"""Reads the settings of a running member, as options with which a rebuild restores them."""
+"""Reads the settings of a running node, as options with which a rebuild restores them."""
 
 import re
 import secrets
@@ -46,7 +46,7 @@ done
 _LISTS = frozenset({"bridge_ports", "bond_slaves"})
 _KEYS = _LISTS | {"address", "mtu", "bridge_vids", "bond_mode", "bond_primary", "bond_xmit_hash_policy"}
 _DEFAULTS = frozenset({"bridge_stp off", "bridge_fd 0", "bond_miimon 100"})
-"""What every bridge and bond has."""
+"""The options that every bridge and bond has."""
 _USUAL_ARGUMENTS = re.compile(r"(BOOT_IMAGE|root|initrd|boot)=.*|ro|rw|quiet")
 
 PARSER = new_parser(strict=True)
@@ -54,6 +54,8 @@ PARSER = new_parser(strict=True)
 
 @frozen(kw_only=True)
 class Present:
+    """The current settings of a running node, in the form of host options."""
+
     options: HostOptions
     """The options of the host, with its present settings."""
     problems: Sequence[str]
@@ -63,14 +65,17 @@ class Present:
 
 
 async def read_present(run: Run, options: HostOptions) -> Present:
-    """Raises `ProfileFailed`."""
+    """Read a node's address, network, DNS and time servers, kernel arguments and repository into `options`.
+
+    Raises `ProfileFailed` if they cannot be read, or no interface has an address and a gateway.
+    """
     separator = secrets.token_hex(16)
     done = await run(shell(restored.FUNCTIONS + _READ, separator))
     output = done.stdout.split(f"{separator}\n")
     if done.exit_status != 0 or len(output) != 8:
         raise ProfileFailed("the host did not report its settings")
     network, resolv, former_resolv, tunnelled, ntp, arguments, free, included = output
-    renamed = restored.renamed(network, {card.name: card.new_name for card in await read_cards(run)})
+    renamed = restored.renamed(network, {nic.name: nic.new_name for nic in await read_cards(run)})
     texts = {MAIN: renamed, restored.RESOLV: resolv, restored.BEFORE_TAILSCALE: former_resolv}
     system = Settings(
         {path: Entry.of(text) for path, text in (texts | {"provd/tunnelled": tunnelled}).items()}
@@ -85,7 +90,7 @@ async def read_present(run: Run, options: HostOptions) -> Present:
     given = {
         # A rebuild restores the files themselves, unless the profile has a network.
         "network": None if problems else interfaces,
-        # The profile applies before the services run that some name servers need.
+        # The profile applies before the services run that some DNS servers need.
         "dns": dns if dns == restored.first_name_servers(system) else None,
         "ntp": ntp.split() or None,
         "kernel_arguments": own_arguments or None,
@@ -108,14 +113,17 @@ async def read_present(run: Run, options: HostOptions) -> Present:
 
 
 def _interfaces(text: str, management: Management) -> tuple[Sequence[Mapping[str, object]], list[str]]:
-    """The interfaces in the form of a profile, and the settings that a profile cannot have."""
-    found: list[dict[str, object]] = []
+    """Convert /etc/network/interfaces to the interfaces of a profile.
+
+    Also returns what that cannot express.
+    """
+    interfaces: list[dict[str, object]] = []
     problems = []
     for stanza in stanzas(text):
         name = stanza.name
         interface: dict[str, object] = {"name": name}
         if stanza.method not in ("", "static", "manual", "loopback") or any(
-            one["name"] == name for one in found
+            earlier["name"] == name for earlier in interfaces
         ):
             problems.append(f"{name}: {' '.join([stanza.method, *stanza.values('address')])}")
             continue
@@ -130,11 +138,14 @@ def _interfaces(text: str, management: Management) -> tuple[Sequence[Mapping[str
             elif f"{key} {value}" not in (*_DEFAULTS, f"gateway {management.gateway}"):
                 problems.append(f"{name}: {option} {value}")
         if len(interface) > 1:
-            found.append(interface)
-    return found, problems
+            interfaces.append(interface)
+    return interfaces, problems
 
 
 def _value(key: str, text: str) -> object:
+    """Convert the text of an interface option to its value in a profile: a list of ports, an MTU, or the
+    text.
+    """
     if key in _LISTS:
         return [] if text == "none" else text.split()
     return int(text) if key == "mtu" and text.isdecimal() else text

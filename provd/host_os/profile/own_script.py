@@ -21,7 +21,10 @@ flock --close "$log" "$file" >>"$log" 2>&1 </dev/null
 
 
 async def read(path: Path) -> bytes:
-    """Raises `ProfileFailed`."""
+    """Read the operator's script from provd's disk.
+
+    Raises `ProfileFailed` if it is unreadable or too large.
+    """
     try:
         async with await trio.open_file(path, "rb") as file:
             content = await file.read(LARGEST_SCRIPT + 1)
@@ -33,7 +36,10 @@ async def read(path: Path) -> bytes:
 
 
 async def run_on_host(run: Run, path: Path) -> str:
-    """Its output stays on the host, because it may have secrets. Raises `ProfileFailed`."""
+    """Upload the operator's script at `path` to the host, run it there, and return `ran NAME`.
+
+    Its output stays in a log on the host, because it may have secrets. Raises `ProfileFailed`.
+    """
     content = await read(path)
     await run_script(run, _RUN, str(len(content)), stdin=content)
     return f"ran {path.name}"

@@ -22,19 +22,26 @@ from provd.host_os.scripts import Run, run_script
 
 @frozen(kw_only=True)
 class Step:
+    """One part of the setup of a host, such as its DNS servers or its packages."""
+
     title: str
     take: Callable[[Run], Awaitable[str]]
-    """Returns what it changed; empty: nothing. It can be taken again. Raises `ProfileFailed`."""
+    """Runs the step, and returns what it changed, or an empty text.
+
+    It can be repeated. Raises `ProfileFailed`.
+    """
     advice: str
     """What to do if it fails."""
     seconds: float = 60.0
     """How long it may take."""
     state: State = State.FIRST_BOOT
-    """The state of the host when provd takes the step. Before the join, a restart harms nobody."""
+    """The state of the host when provd runs the step. Before the join, a reboot does no harm."""
     downloads: bool = False
+    """Whether it needs the package repositories."""
 
 
 def network_step(interfaces: Sequence[Interface]) -> Step:
+    """Return the step that gives a host these interfaces, and rolls back if provd then cannot reach it."""
     return Step(
         title="network",
         take=partial(set_up_network, interfaces=interfaces),
@@ -45,9 +52,14 @@ def network_step(interfaces: Sequence[Interface]) -> Step:
 
 
 def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
-    """The mount points in `later` only get their entries, because their servers do not run yet."""
+    """Return the step that imports the old system's ZFS pools and restores its mounts.
+
+    The mount points in `later` only get their entries, because their servers do not run yet.
+    """
     mounts, pools = (plan.mounts, data_pools(plan.old)) if plan else ((), None)
-    mounts = [evolve(one, was_mounted=False) if unescape(one.target) in later else one for one in mounts]
+    mounts = [
+        evolve(mount, was_mounted=False) if unescape(mount.target) in later else mount for mount in mounts
+    ]
     return Step(
         title="data disks",
         take=partial(import_data_disks, mounts=mounts, pools=pools),
@@ -57,6 +69,7 @@ def data_disks_step(plan: Plan | None, later: Collection[str] = ()) -> Step:
 
 
 def ceph_step(profile: Profile, old: CephServices) -> Step:
+    """Return the step that installs Ceph on a rebuilt node, and brings back its OSDs and `old` daemons."""
     return Step(
         title="Ceph",
         take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
@@ -67,7 +80,10 @@ def ceph_step(profile: Profile, old: CephServices) -> Step:
 
 
 def free_repository_step() -> Step:
-    """It downloads nothing, so a cluster can be created without the internet."""
+    """Return the step that switches a host to the no-subscription repository.
+
+    It downloads nothing, so a cluster can be created without the internet.
+    """
     return Step(
         title="package repositories",
         take=lambda run: run_script(run, scripts.SOURCES + 'echo "$1"\n', Repositories.NO_SUBSCRIPTION),
@@ -76,6 +92,7 @@ def free_repository_step() -> Step:
 
 
 def script_step(path: Path) -> Step:
+    """Return the step that runs the operator's own script on the host."""
     return Step(
         title="script",
         take=partial(own_script.run_on_host, path=path),
@@ -86,9 +103,13 @@ def script_step(path: Path) -> Step:
 
 
 def steps_of(profile: Profile) -> Iterator[Step]:
-    """All except the three above, which an operation takes separately."""
+    """Yield a step for each setting that a profile has, in the order in which they run.
+
+    An operation adds the steps for the network, the data disks, Ceph and the operator's script separately.
+    """
 
     def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
+        """Return a function that runs this shell script on a host, with `values` as its arguments."""
         return lambda run: run_script(run, text, *values)
 
     if profile.dns:

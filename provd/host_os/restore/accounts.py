@@ -12,19 +12,26 @@ _COLUMNS = {"etc/passwd": 7, "etc/shadow": 9, "etc/group": 4, "etc/gshadow": 4}
 
 
 def names(system: Settings) -> tuple[Sequence[str], Sequence[str]]:
-    """The users and groups of people, and the system accounts."""
+    """Return the names of a system's users and groups in two lists: those of people, and system accounts."""
     rows = [*_table(system, "etc/passwd").values(), *_table(system, "etc/group").values()]
     people = [row[0] for row in rows if re.fullmatch(r"[1-5]?\d{4}|\d{6,}", row[2])]
     return people, [row[0] for row in rows if row[0] not in people]
 
 
 def root_shell(system: Settings) -> str:
-    """It does not come back: provd could not log in if that shell were missing."""
+    """Return root's login shell, or an empty text if it is unknown.
+
+    It is not restored: provd could not log in if that shell were missing.
+    """
     return _table(system, "etc/passwd").get("root", [""])[-1]
 
 
 def merged(old: Settings, new: Settings) -> Mapping[str, str]:
-    """The text of each file that changes. An account keeps its number, unless the new system uses it."""
+    """Merge the old users and groups into the new system's passwd, group, shadow and gshadow files.
+
+    Returns the text of each file that changes, by path. An account keeps its ID, unless the new system uses
+    it.
+    """
     tables = {path: _table(new, path) for path in _COLUMNS}
     users, groups = tables["etc/passwd"], tables["etc/group"]
     old_users, old_groups = _table(old, "etc/passwd"), _table(old, "etc/group")
@@ -48,14 +55,16 @@ def merged(old: Settings, new: Settings) -> Mapping[str, str]:
 
 
 def _add(table: Table, old: Table) -> None:
+    """Add the `old` users or groups that `table` lacks to it, with a free ID where theirs is taken."""
     taken = {row[2] for row in table.values()}
     reserved = taken | {row[2] for row in old.values()}
-    free = (one for one in map(str, chain(range(999, 99, -1), count(1000))) if one not in reserved)
+    free = (number for number in map(str, chain(range(999, 99, -1), count(1000))) if number not in reserved)
     for name, row in old.items():
         if name not in table:
             table[name] = [*row[:2], next(free) if row[2] in taken else row[2], *row[3:]]
 
 
 def _table(system: Settings, path: str) -> Table:
+    """Return the fields of each well-formed line in a file like /etc/passwd, by account name."""
     rows = (line.split(":") for line in system.lines(path))
     return {row[0]: row for row in rows if len(row) == _COLUMNS[path]}

@@ -83,8 +83,8 @@ next="$r/$1.provd-next"
 if [ -e "$next" ] || [ -L "$next" ]; then mv -f "$next" "$r/$1"; fi
 """
 
-# Pairs of present and wanted names. Two cards may swap theirs, and a name may be an alternative one so far. A
-# card stays in its bridge. If one fails, all get their names back.
+# Pairs of present and wanted names. Two NICs may swap theirs, and a name may be an alternative one so far. A
+# NIC stays in its bridge. If one fails, all get their names back.
 _RENAME = """\
 name() {
     ip link property del dev "$1" altname "$2" 2>/dev/null
@@ -162,7 +162,10 @@ _NEEDED_UNITS = re.compile(
 
 
 async def restore_packages(run: Run, plan: Plan) -> str:
-    """Users come first, so that packages find them with their old numbers. Pins come with their sources."""
+    """Restore the user accounts, apt's sources, keys and pins, and the packages. Returns what it changed.
+
+    Users come first, so that packages find them with their old IDs. Pins come with their sources.
+    """
     new = await read_settings(run, Detail.FILES)
     first = (Topic.SOURCES, Topic.APT)
     files = _missing(plan, new, lambda path, topic: topic in first or bool(_ACCOUNTS.fullmatch(path)))
@@ -171,7 +174,7 @@ async def restore_packages(run: Run, plan: Plan) -> str:
     if surplus := () if new.ceph.release else plan.surplus_sources(new):
         await run_script(run, _REMOVE, *surplus)
     changes = [f"/{path}" for path in files]
-    entries = {path: one for path, one in {**new.entries, **files}.items() if path not in surplus}
+    entries = {path: entry for path, entry in {**new.entries, **files}.items() if path not in surplus}
     if plan.repositories not in (None, software.repositories(Settings(entries))):
         await run_script(run, scripts.SOURCES, str(plan.repositories))
         changes.append(f"the repository {plan.repositories}")
@@ -184,6 +187,11 @@ async def restore_packages(run: Run, plan: Plan) -> str:
 
 
 async def restore_files(run: Run, plan: Plan) -> str:
+    """Restore the old files, DKMS drivers, disabled units, kernel arguments and size of the root volume.
+
+    Other actions restore the package sources, the network, /etc/pve and the settings of sshd. Returns what it
+    changed. Raises `ProfileFailed` also if a driver cannot be built, or a NIC would lose its driver.
+    """
     new = await read_settings(run, Detail.FILES)
     others = (Topic.SOURCES, Topic.INTERFACES, Topic.CARDS, Topic.NODE)
     files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
@@ -191,18 +199,18 @@ async def restore_files(run: Run, plan: Plan) -> str:
         await run_script(run, _MARK, *marks)
     # A blacklist waits for the driver that takes the place of the kernel's own.
     wanted = plan.kept_drivers(new.release)
-    blacklists = {path: one for path, one in files.items() if plan.needs_driver(path, wanted)}
+    blacklists = {path: entry for path, entry in files.items() if plan.needs_driver(path, wanted)}
     wrong = await _write_and_verify(run, plan, {path: files[path] for path in files.keys() - blacklists})
     unbuilt = await drivers.build(run, wanted)
     await _write(
-        run, plan, {path: one for path, one in blacklists.items() if not plan.needs_driver(path, unbuilt)}
+        run, plan, {path: entry for path, entry in blacklists.items() if not plan.needs_driver(path, unbuilt)}
     )
     await run_script(run, _ACTIVATE, *_units_to_disable(plan, new))
     changes = [*await _restore_boot(run, plan, new, unbuilt), *(f"/{path}" for path in files)]
     if changes and (taken_back := await keep_cards(run)):
         raise ProfileFailed(taken_back)
     if unbuilt:
-        names = shown(one.name for one in unbuilt)
+        names = shown(driver.name for driver in unbuilt)
         raise ProfileFailed(f"DKMS could not build {names}, so the kernel's own drivers are not blocked")
     if wrong:
         raise ProfileFailed(f"these files differ from what provd has written: {shown(wrong)}")
@@ -210,7 +218,7 @@ async def restore_files(run: Run, plan: Plan) -> str:
 
 
 def _marks(plan: Plan, files: Files) -> Sequence[str]:
-    """What has to be built, or restarted, for these files to take effect."""
+    """Return what must happen for these files to take effect, like `locales`, `initramfs` or `restart`."""
     topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
     marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
     marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
@@ -218,6 +226,10 @@ def _marks(plan: Plan, files: Files) -> Sequence[str]:
 
 
 def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
+    """Return the units that were disabled on the old system and are enabled on the new one.
+
+    Those that a node needs are left out. Unless the plan restores everything, only dnsmasq counts.
+    """
     disabled = plan.old.names("disabled") & compare.enabled_units(new.files)
     # SDN starts its own instances of dnsmasq, and needs the port.
     disabled = disabled if plan.has_additions else disabled & {"dnsmasq.service"}
@@ -225,7 +237,10 @@ def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
 
 
 async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[Driver]) -> Sequence[str]:
-    """The kernel arguments, and the size of the root volume. Returns what it changed."""
+    """Restore the kernel arguments, and grow the root volume to its old size. Returns what it changed.
+
+    Arguments that blacklist a module in favor of an `unbuilt` driver are left out.
+    """
     changes, arguments = [], drivers.without_blacklists(plan.kernel_arguments, unbuilt)
     if not set(arguments) <= set(new.read("provd/cmdline").split()):
         await run_script(run, scripts.KERNEL, *arguments)
@@ -236,7 +251,10 @@ async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[D
 
 
 async def restore_network(run: Run, plan: Plan) -> str:
-    """The files are written only after their network has passed the trial."""
+    """Restore the old NIC names and network files, and return what it changed.
+
+    The files are written only after provd has reached the host with their network.
+    """
     await await_rename(run)  # provd may have been restarted during it.
     new = await read_settings(run, Detail.FILES)
     links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
@@ -254,20 +272,27 @@ async def restore_network(run: Run, plan: Plan) -> str:
         await run_script(run, _MOVE_IN, interfaces.MAIN)
     await run_script(run, _ACTIVATE)
     return shown(
-        [*(f"{name} is {wanted} again" for name, wanted in names.items()), *(f"/{one}" for one in files)]
+        [*(f"{name} is {wanted} again" for name, wanted in names.items()), *(f"/{path}" for path in files)]
     )
 
 
 async def check_network(run: Run, plan: Plan) -> str:
-    """For a member whose network must stay as it is. Fails if `restore_network` would change it."""
+    """Run `restore_network` on a node whose network must stay as it is.
+
+    Raises `ProfileFailed` instead if that would rename a NIC or change a network file.
+    """
     new = await read_settings(run, Detail.FILES)
-    if network.renames(plan.card_names, new) or _missing(plan, new, lambda _, one: one is Topic.INTERFACES):
+    if network.renames(plan.card_names, new) or _missing(plan, new, lambda _, kind: kind is Topic.INTERFACES):
         raise ProfileFailed(NETWORK_IN_USE)
     return await restore_network(run, plan)
 
 
 async def rename_cards(run: Run, new: Settings, wanted: Mapping[str, str], links: Files) -> Settings:
-    """`wanted` has the names by MAC address, which `links` pin. Returns the system as it is afterwards."""
+    """Rename the NICs of a running system, write the link files, and return its settings afterwards.
+
+    `wanted` has the names by MAC address, which `links` pin. Raises `ProfileFailed` if a NIC keeps another
+    name.
+    """
     names = network.renames(wanted, new)
     # The network of the installer must work with these names too: it is the way back.
     fallback = {interfaces.MAIN: Entry.of(network.renamed(new.read(interfaces.MAIN), names))}
@@ -282,6 +307,10 @@ async def rename_cards(run: Run, new: Settings, wanted: Mapping[str, str], links
 
 
 async def await_rename(run: Run) -> None:
+    """Wait until a renaming of NICs on the host has ended, if there is one.
+
+    Raises `ProfileFailed` if it failed.
+    """
     while True:
         with trio.move_on_after(ATTEMPT_SECONDS):
             await run_script(run, _AWAIT_RENAME)
@@ -289,15 +318,21 @@ async def await_rename(run: Run) -> None:
 
 
 async def has_sdn(run: Run) -> bool:
+    """Whether the cluster has an applied SDN configuration."""
     return bool(await run_script(run, _HAS_SDN))
 
 
 async def apply_sdn(run: Run) -> str:
+    """Reload the node's network, so that it gets the cluster's SDN networks. Returns what it did."""
     return await run_script(run, _SDN)
 
 
 async def restore_services(run: Run, plan: Plan) -> str:
-    """Restore what needs the cluster, or could have locked provd out at the restart."""
+    """Restore the node's files in /etc/pve, start its mounts and units, and restore the settings of sshd.
+
+    It also restores an /etc/resolv.conf that needs those units. All this needs the cluster, or could have
+    locked provd out at the reboot. Returns the changed files of /etc/pve and sshd.
+    """
     new = await read_settings(run, Detail.UNITS)
     # A file that the cluster has kept may have been edited since.
     shared = _missing(plan, new, lambda path, topic: topic is Topic.NODE and path not in new.files)
@@ -305,7 +340,7 @@ async def restore_services(run: Run, plan: Plan) -> str:
         await run_script(run, _WRITE_SHARED, path, stdin=entry.content)
     stopped = compare.stopped_units(plan, new)
     if stopped or plan.mounts:
-        units = [one.unit for one in plan.mounts if one.unit and one.was_mounted]
+        units = [mount.unit for mount in plan.mounts if mount.unit and mount.was_mounted]
         await run_script(run, _START, *units, *stopped)
     # The comparison reports it if the service that it needs does not run.
     names = _missing(plan, new, lambda path, _: path == network.RESOLV) if plan.has_late_name_server else {}
@@ -319,19 +354,30 @@ async def restore_services(run: Run, plan: Plan) -> str:
 
 
 def _is_late(plan: Plan, path: str) -> bool:
-    """Such a file could cut the new system off before its services run."""
+    """Whether a file is restored last, because it could cut the new system off before its services run.
+
+    These are the settings of sshd, and an /etc/resolv.conf whose DNS server needs such a service.
+    """
     return bool(SSHD_CONFIG.fullmatch(path)) or (path == network.RESOLV and plan.has_late_name_server)
 
 
 def _topic(plan: Plan, path: str) -> Topic:
+    """Return the topic of a file that is restored. A `.dpkg-old` file has that of its original."""
     return plan.topics.get(path.removesuffix(BESIDE)) or paths.topic_of(path)
 
 
 def _missing(plan: Plan, new: Settings, wanted: Callable[[str, Topic], bool]) -> Files:
-    return {path: one for path, one in plan.missing_files(new).items() if wanted(path, _topic(plan, path))}
+    """Return the files that the new system still lacks, and whose path and topic `wanted` accepts."""
+    return {
+        path: entry for path, entry in plan.missing_files(new).items() if wanted(path, _topic(plan, path))
+    }
 
 
 async def _write(run: Run, plan: Plan, files: Files) -> None:
+    """Upload files to the new system, with their parent directories as the old system had them.
+
+    Links to files of packages are removed again if they lead nowhere.
+    """
     if not files:
         return
     old = plan.old.entries
@@ -343,9 +389,12 @@ async def _write(run: Run, plan: Plan, files: Files) -> None:
 
 
 async def _write_and_verify(run: Run, plan: Plan, files: Files) -> Sequence[str]:
-    """Returns those that differ. This cannot wait for the comparison: a restored job may change them."""
+    """Upload files and the old empty directories, read the files back, and return the paths that differ.
+
+    This cannot wait for the final comparison: a restored job may change them.
+    """
     empty = {path: plan.old.entries[path] for path in plan.empty_directories if path in plan.old.entries}
     await _write(run, plan, {**empty, **files})
-    plain = {path: one for path, one in files.items() if not paths.is_package_link(path, one)}
+    plain = {path: entry for path, entry in files.items() if not paths.is_package_link(path, entry)}
     written = await transfer.fetch(run, plain)
-    return sorted(f"/{path}" for path, one in plain.items() if not one.matches(written.get(path)))
+    return sorted(f"/{path}" for path, entry in plain.items() if not entry.matches(written.get(path)))

@@ -1,6 +1,6 @@
-"""Which address a node gets back, if its option, its settings and the cluster disagree.
+"""Chooses the address that a node gets back, if its option, its settings and the cluster disagree.
 
-An option that no system of the node has had yet is the operator's wish. Any other is only remembered.
+An option that no system of the node has had yet is the operator's request. Any other is only remembered.
 """
 
 from collections.abc import Iterable
@@ -18,52 +18,64 @@ from provd.host_os.restore import network
 
 @frozen
 class AddressChoice:
+    """The management address that a node gets, and where it comes from."""
+
     address: StaticAddress | None = None
     sources: tuple[tuple[str, StaticAddress | IPAddress], ...] = ()
-    """Each with its value, the deciding one last. Empty: they agree."""
+    """The sources that disagree, each with its value, the deciding one last. Empty if they agree."""
     is_wish: bool = False
+    """Whether the operator has asked for this address, which the node has not had yet."""
     is_outdated: bool = False
-    """The cluster has a newer one in another network, whose gateway provd does not know."""
+    """Whether the cluster has a newer address in another network, whose gateway provd does not know."""
 
     def given_to(self, host: Host) -> Host:
+        """Return a copy of the host with this address as its `address` option."""
         return evolve(host, options=evolve(host.options, address=self.address))
 
 
 def choose_address(
     host: Host, system: Settings | None, snapshot: ConfigBackup | None, member: Node | None
 ) -> AddressChoice:
-    """`system` is from `snapshot`, or runs now. `member` is the node's present entry in the cluster."""
+    """Choose a node's management address from its `address` option, its settings and corosync.conf.
+
+    An option that was never used wins. Otherwise the newer of option and settings does, unless the cluster
+    has a newer address for an offline node. `system` is from the configuration backup, or runs now if there
+    is none. `member` is its present entry in the cluster.
+    """
     option, used_at = host.options.address, host.address_used_at
     own = address_of(system, option) if system is not None else None
     known = [("the option `address`", option), ("the saved settings" if snapshot else "the node", own)]
     is_wish = option is not None and used_at is None and own != option
-    now = _addresses([str(member.address), *member.links.values()]) if member is not None else []
+    current = _addresses([str(member.address), *member.links.values()]) if member is not None else []
     is_older = snapshot is not None and used_at is not None and snapshot.taken_at < used_at
-    is_confirmed = own and option and own.cidr.ip in now and option.cidr.ip not in now
+    is_confirmed = own and option and own.cidr.ip in current and option.cidr.ip not in current
     if is_wish or (is_older and not is_confirmed):
         known.reverse()
-    values = [(name, one) for name, one in known if one is not None]
+    values = [(name, value) for name, value in known if value is not None]
     if not values:
         return AddressChoice()
     newest = values[-1][1]
     choice = AddressChoice(newest, tuple(values) if newest != values[0][1] else (), is_wish)
     if member is None or member.online or is_wish:
         return choice
-    then = _addresses(snapshot.facts.membership.links.values()) if snapshot is not None else []
-    others = {one.ip for one in network.addresses(system)} if system is not None else set()
-    new = [one for one in now if one not in then and one not in others]
-    if not new or newest.cidr.ip in now:
+    former = _addresses(snapshot.facts.membership.links.values()) if snapshot is not None else []
+    others = {address.ip for address in network.addresses(system)} if system is not None else set()
+    new = [ip for ip in current if ip not in former and ip not in others]
+    if not new or newest.cidr.ip in current:
         return choice
-    if near := [one for one in new if one in newest.cidr.network]:
+    if near := [ip for ip in new if ip in newest.cidr.network]:
         moved = evolve(newest, cidr=ip_interface((near[0], newest.cidr.network.prefixlen)))
         return AddressChoice(moved, (*values, ("corosync.conf", near[0])))
-    if newest.cidr.ip in then:
+    if newest.cidr.ip in former:
         return AddressChoice(newest, (*values, ("corosync.conf", new[0])), is_outdated=True)
     return choice
 
 
 def address_of(system: Settings, option: StaticAddress | None) -> StaticAddress | None:
-    """Its management address. The option stands as far as the system still has its values."""
+    """Return a system's management address, with the values of `option` as far as the system still has them.
+
+    Returns None if the system has no static address with a gateway.
+    """
     own = network.static_address(system)
     if own is None or option is None:
         return own
@@ -74,9 +86,9 @@ def address_of(system: Settings, option: StaticAddress | None) -> StaticAddress 
 
 
 def _addresses(texts: Iterable[str]) -> list[IPAddress]:
-    """A link can also be a host name."""
-    found = []
+    """Parse the IP addresses among `texts`, and skip the rest: a corosync link can also be a host name."""
+    addresses = []
     for text in texts:
         with suppress(ValueError):
-            found.append(ip_address(text))
-    return found
+            addresses.append(ip_address(text))
+    return addresses

@@ -1,4 +1,4 @@
-"""Finds what the inventory has promised, and the new system does not have or does not run."""
+"""Finds what the restore plan has promised, and the new system does not have or does not run."""
 
 import json
 import re
@@ -16,24 +16,25 @@ from provd.host_os.restore.kernel.drivers import drivers
 from provd.host_os.restore.plan import BESIDE, Plan
 
 Differences = Mapping[str, Sequence[str]]
-"""Names by their kind, for people."""
+"""The names of what is missing, by a title for people."""
 
 SETTLING = frozenset({"corosync links", "storages", "units"})
-"""These kinds can take some seconds after a join."""
+"""The kinds of differences that can last some seconds after a join."""
 
 _REWRITTEN = re.compile(
     r"etc/network/interfaces\.d/sdn|etc/(dnsmasq\.d|iscsi/\w+)/.+/.*|etc/\.git/.*|.*(\.log|_history|known_hosts)"
 )
-"""A running system changes these by itself, as its jobs do in /root and /home."""
+"""The files that a running system changes by itself, as its jobs do in /root and /home."""
 _ENABLED = re.compile(r"etc/systemd/system/[^/]+\.(?:wants|requires)/(\w[\w.@:\\-]*)", re.ASCII)
 
 
 def differences(plan: Plan, new: Settings) -> Differences:
+    """Return what the plan restores but the new system lacks or does not run, as sorted names by kind."""
     old, chosen, present = plan.old, plan.packages(new.release), installed(new)
     kernel = new.read("provd/next-kernel").strip()
     pinned = plan.pinned_kernel(new.release)
-    built = {one.name for one in drivers(new) if kernel in one.kernels}
-    found: dict[str, Collection[str]] = {
+    built = {driver.name for driver in drivers(new) if kernel in driver.kernels}
+    missing: dict[str, Collection[str]] = {
         "corosync links": _broken_links(new) - _broken_links(old),
         "ZFS pools": _data_pools(old) - new.names("zfs-pools"),
         "volume groups": old.names("volume-groups") - new.names("volume-groups") - {"pve"},
@@ -45,29 +46,33 @@ def differences(plan: Plan, new: Settings) -> Differences:
         "units": stopped_units(plan, new),
         "kernel arguments": set(plan.kernel_arguments) - set(new.read("provd/cmdline").split()),
         "repository": {str(plan.repositories)} - {"None", str(software.repositories(new))},
-        "packages": [one.name for one in chosen.unmet(present, Course.CARRIED)],
+        "packages": [package.name for package in chosen.unmet(present, Course.CARRIED)],
         "holds": chosen.unheld(present),
-        "drivers": {one.name for one in plan.kept_drivers(new.release)} - built,
+        "drivers": {driver.name for driver in plan.kept_drivers(new.release)} - built,
         "pinned kernel": {pinned} - {""} if new.lines("provd/kernel") != [pinned] or kernel != pinned else (),
         "files": [f"/{path}" for path in _different_files(plan, new)],
         f"files to merge with their {BESIDE}": [f"/{path}" for path in plan.conflicts(new)],
         "not compared": old.names("unread") | new.names("unread"),
     }
-    return {kind: sorted(map(one_line, names)) for kind, names in found.items() if names}
+    return {kind: sorted(map(one_line, names)) for kind, names in missing.items() if names}
 
 
 def from_json(text: str) -> Differences:
-    """Earlier releases stored other keys, and empty lists."""
+    """Parse stored differences. It renames the keys of earlier releases, and drops their empty lists."""
     titles = {"zfs_pools": "ZFS pools", "volume_groups": "volume groups"}
     return {titles.get(kind, kind): names for kind, names in json.loads(text).items() if names}
 
 
 def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
+    """Yield the paths of the files that should have been restored, but are missing or differ.
+
+    Files that a running system rewrites count only if they are missing. Links to files of packages never do.
+    """
     missing, there = plan.missing_files(new), {*new.files, *new.sizes("skipped"), *new.defaults}
     there |= set(new.lines("provd/packaged")) & set(plan.old.lines("provd/packaged"))
-    for path, thing in coverage.files(plan, new.release).items():
+    for path, item in coverage.files(plan, new.release).items():
         # The plan leaves out a file that it does not have, or that a package of the new system owns.
-        if thing.fate is Coverage.BACK and path in plan.topics and path not in there and path not in missing:
+        if item.fate is Coverage.BACK and path in plan.topics and path not in there and path not in missing:
             yield path
     for path, entry in missing.items():
         topic = paths.topic_of(path)
@@ -83,23 +88,27 @@ def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
 
 
 def expected_interfaces(plan: Plan) -> frozenset[str]:
+    """Return the interfaces that existed on the old system and that its restored network or SDN defines."""
     configured = {stanza.name for stanza in network.stanzas(plan.old) if plan.has_network}
     return plan.old.names("interfaces") & (configured | network.sdn_names(plan.old))
 
 
 def _expected_addresses(plan: Plan, new: Settings) -> set[str]:
+    """Return the IP addresses that were active on the old system and that its restored network files set."""
     configured = network.addresses(network.moved(plan.old, new)) if plan.has_network else ()
     return {str(address.ip) for address in configured} & _addresses(plan.old)
 
 
 def _addresses(system: Settings) -> set[str]:
+    """Return the IP addresses that were active on a system when it was read."""
     return set(re.findall(r" inet6? ([0-9a-f.:]+)", system.read("provd/addresses")))
 
 
 def _missing_mounts(plan: Plan, new: Settings) -> set[str]:
-    wanted = {one.target for one in plan.mounts}
+    """Return the mount points that should be mounted on the new system but are not, or lack their entry."""
+    wanted = {mount.target for mount in plan.mounts}
     automatic = {
-        mounts.unescape(one.target).rstrip("/") for one in plan.mounts if "noauto" not in one.options
+        mounts.unescape(mount.target).rstrip("/") for mount in plan.mounts if "noauto" not in mount.options
     }
     before, pools = mounts.mounted(plan.old), _data_pools(plan.old)
     # The volumes of containers have moved away with them.
@@ -109,19 +118,21 @@ def _missing_mounts(plan: Plan, new: Settings) -> set[str]:
         if source.partition("/")[0] in pools and not (mounts.GUEST_VOLUME.search(source) or "@" in source)
     }
     unmounted = (automatic & before.keys()) - mounts.mounted(new).keys()
-    return unmounted | (wanted - {one.target for one in mounts.mounts(new)})
+    return unmounted | (wanted - {mount.target for mount in mounts.mounts(new)})
 
 
 def _data_pools(system: Settings) -> frozenset[str]:
+    """Return a system's ZFS pools except its root pool, or none if they were not read."""
     return data_pools(system) or frozenset()
 
 
 def _storages(system: Settings) -> set[str]:
+    """Return the names of the Proxmox VE storages that are active on a system."""
     return {name for name, _, status in system.rows("provd/storages", 3) if status == "active"}
 
 
 def _broken_links(system: Settings) -> set[str]:
-    """Reads the output of `corosync-cfgtool -s`."""
+    """Return the disconnected corosync links, like `link 0 to node 2`, from `corosync-cfgtool -s`."""
     return {
         f"link {number} to node {node}"
         for number, text in re.findall(r"(?s)LINK ID (\d+)(.*?)(?=LINK ID|\Z)", system.read("provd/links"))
@@ -130,11 +141,12 @@ def _broken_links(system: Settings) -> set[str]:
 
 
 def enabled_units(files: Iterable[str]) -> set[str]:
+    """Return the systemd units that these paths enable, as links in a `.wants` or `.requires` directory."""
     return {unit[1] for path in files if (unit := _ENABLED.fullmatch(path))}
 
 
 def stopped_units(plan: Plan, new: Settings) -> Sequence[str]:
-    """Those that ran on the old system and are enabled on the new one, but do not run."""
+    """Return the units that ran on the old system and are enabled on the new one, but do not run there."""
     return sorted(
         (plan.old.names("units") & enabled_units(new.files.keys() & plan.topics)) - new.names("units")
     )

@@ -1,6 +1,6 @@
-"""Gives everything on the disks that a rebuild erases one fate: it comes back, is archived, or is lost.
+"""Decides for everything on the disks that a rebuild erases whether it is restored, archived or lost.
 
-It starts from what is there. A pattern can give a thing another title or fate, but none leaves it out.
+It starts from what is there. A pattern can give an item another title or outcome, but none leaves it out.
 """
 
 import re
@@ -19,25 +19,29 @@ from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, Plan
 
 
 class Coverage(StrEnum):
+    """What a rebuild does with an item on the disks that it erases."""
+
     BACK = "comes_back"
     ARCHIVE = "archived"
     SAVED = "saved"
-    """It is in no archive, but in the saved settings."""
+    """It is in no archive, but in the configuration backup."""
     LOST = "lost"
 
 
 @frozen
 class DiskItem:
+    """A file, directory or volume on the erased disks, and what a rebuild does with it."""
+
     title: str
     """What it is, and why it does not come back."""
     fate: Coverage
     size: int = 0
     is_usual: bool = False
-    """Every system has such things, and the new one gets its own."""
+    """Whether every system has such items, and the new one gets its own."""
     breaks: bool = False
-    """Guests depend on it, or it may be the only copy of their data."""
+    """Whether guests depend on it, or it may be the only copy of their data."""
     lacks_room: bool = False
-    """It is lost only because the archive is full."""
+    """Whether it is lost only because the archive is full."""
 
 
 @frozen(kw_only=True)
@@ -45,13 +49,15 @@ class Selection:
     """The paths for the archive, the most important first."""
 
     promised: Sequence[str]
+    """The owner's files, which must all fit."""
     usual: Sequence[str]
-    """They get the room that is left."""
+    """Logs and state that every system has. They get the space that is left."""
     unarchived: frozenset[str]
+    """The owner's files that are lost because they do not fit."""
 
 
 LARGE = 10 << 20
-"""A temporary file of this size may be a backup."""
+"""The size from which a temporary file counts as data, because it may be a backup."""
 
 SYSTEM_SETTINGS = "system settings"
 MODIFIED = "changed files of packages"
@@ -94,74 +100,90 @@ _PLACES: Sequence[tuple[str, DiskItem]] = (
         _OWN,
     ),
 )
-_COMPILED = [(re.compile(pattern, re.VERBOSE | re.DOTALL), thing) for pattern, thing in _PLACES]
+_COMPILED = [(re.compile(pattern, re.VERBOSE | re.DOTALL), item) for pattern, item in _PLACES]
 _INSTALLER_DATASETS = re.compile(r"[^/]+(/(ROOT(/pve-1)?|data|var-lib-vz))?")
 _VOLUME = re.compile(r"(?:vm|base|subvol|basevol)-(\d+)-[^/.@]+")
 
 
 def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
-    """By path. One that ends with a slash is a whole directory. `release` is that of the new system."""
+    """Return for each file of the old system whether it is restored, archived, only backed up, or lost.
+
+    A path that ends with a slash is a whole directory. The most important files get the space in the archive.
+    `release` is the Debian release of the new system.
+    """
     present = {path: Found(Kind.FILE, size) for path, size in plan.old.sizes("listed").items()}
     present |= dict.fromkeys(plan.old.files.keys() - present.keys(), Found(Kind.FILE))
-    present |= {path: one for path, one in plan.stock.items() if one.kind is not Kind.DELETED}
+    present |= {path: file for path, file in plan.stock.items() if file.kind is not Kind.DELETED}
     present |= {path: Found(Kind.FILE, size) for path, size in plan.skipped.items() if path not in present}
     packaged, saved = (
         set(plan.old.lines("provd/packaged")),
         plan.old.sizes("files").keys() | plan.old.files.keys(),
     )
     known = saved | paths.untouched(plan.old)
-    found = {
-        path: evolve(_file(plan, release, path, one, is_known=path in known), size=one.size)
-        for path, one in present.items()
+    items = {
+        path: evolve(_file(plan, release, path, file, is_known=path in known), size=file.size)
+        for path, file in present.items()
         if path in saved
-        or one.kind in (Kind.ORPHANED, Kind.MODIFIED)
-        or not (one.kind is Kind.PACKAGED or path in packaged)
+        or file.kind in (Kind.ORPHANED, Kind.MODIFIED)
+        or not (file.kind is Kind.PACKAGED or path in packaged)
     }
-    found.update(_covered(plan))
+    items.update(_covered(plan))
     room = plan.archive_room
-    for path in _in_order_of_worth(found):
-        if room and found[path].size <= room:
-            room = max(room - found[path].size, 1)
+    for path in _by_importance(items):
+        if room and items[path].size <= room:
+            room = max(room - items[path].size, 1)
         elif plan.is_saved and path in plan.old.files:
-            found[path] = evolve(found[path], fate=Coverage.SAVED)
+            items[path] = evolve(items[path], fate=Coverage.SAVED)
         else:
-            found[path] = evolve(found[path], fate=Coverage.LOST, lacks_room=plan.archive_room > 0)
-    return found
+            items[path] = evolve(items[path], fate=Coverage.LOST, lacks_room=plan.archive_room > 0)
+    return items
 
 
 def unarchived(found: Mapping[str, DiskItem]) -> frozenset[str]:
-    """The paths of the owner's files for which the archive has no room."""
-    return frozenset(path for path, one in found.items() if one.lacks_room and not one.is_usual)
+    """Return the paths of the owner's files that are lost because they do not fit into the archive."""
+    return frozenset(path for path, item in found.items() if item.lacks_room and not item.is_usual)
 
 
 def to_archive(plan: Plan) -> Selection:
-    """With room, it also has the files that only another release would not get."""
+    """Select the paths that a rebuild archives.
+
+    If they fit, it also selects the files that are restored only if the Debian release stays the same.
+    """
     same, other = files(plan, plan.old.release), files(plan, "")
-    chosen = _in_order_of_worth(same)
+    chosen = _by_importance(same)
     promised = [path for path in chosen if not same[path].is_usual]
-    more = [path for path in _in_order_of_worth(other) if same[path].fate is Coverage.BACK]
+    more = [path for path in _by_importance(other) if same[path].fate is Coverage.BACK]
     if sum(same[path].size for path in (*promised, *more)) <= plan.archive_room:
         promised += more
     usual = [path for path in chosen if same[path].is_usual]
     return Selection(promised=promised, usual=usual, unarchived=unarchived(same))
 
 
-def _in_order_of_worth(found: Mapping[str, DiskItem]) -> Sequence[str]:
+def _by_importance(items: Mapping[str, DiskItem]) -> Sequence[str]:
+    """Return the paths to archive, the most important first: the owner's settings, then data, state and logs.
+
+    Within each group, smaller items come first.
+    """
+
     def rank(path: str) -> tuple[bool, bool, bool, int, str]:
-        one = found[path]
+        item = items[path]
         return (
-            one.is_usual,
+            item.is_usual,
             path.startswith("var/log/"),
-            one.title in (DATA, MOUNTED, COVERED),
-            one.size,
+            item.title in (DATA, MOUNTED, COVERED),
+            item.size,
             path,
         )
 
-    return sorted((path for path, one in found.items() if one.fate is Coverage.ARCHIVE), key=rank)
+    return sorted((path for path, item in items.items() if item.fate is Coverage.ARCHIVE), key=rank)
 
 
 def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) -> DiskItem:
-    setting = _setting(plan, release, path, found) if path in plan.topics else None
+    """Decide what a file is, and whether it is restored, archived or lost, regardless of the archive's size.
+
+    `is_known` means that it is among the saved files, or is as the installer left it.
+    """
+    setting = _classify_setting(plan, release, path, found) if path in plan.topics else None
     if setting is not None and setting.fate is Coverage.BACK:
         return setting
     if path == PINNED_KERNEL:
@@ -189,7 +211,10 @@ def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) 
     return _OWN if is_own or found.kind is Kind.EMPTY_DIRECTORY else DiskItem(DATA, Coverage.ARCHIVE)
 
 
-def _setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
+def _classify_setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
+    """Classify a file that the plan can restore: it is restored, or else archived with the reason in its
+    title.
+    """
     topic, obstacle = plan.topics[path], plan.obstacle(path, release)
     if not obstacle:
         is_named = topic in (Topic.NODE, Topic.SNIPPETS, Topic.KEYS, Topic.ADDITIONS, Topic.SOURCES)
@@ -209,34 +234,42 @@ def _setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
 
 
 def _stored(plan: Plan, path: str) -> DiskItem | None:
-    """What belongs to guests in the directory of a storage."""
+    """Classify a guest backup or disk image in the directory of a storage. Returns None for other files."""
     for directory in plan.storage_directories:
         if path.startswith(f"{directory}/dump/"):
             # The check `backups` blocks for those in /var/lib/vz.
             return DiskItem("backups", Coverage.LOST, breaks=directory != mounts.LOCAL)
         if re.match(rf"{re.escape(directory)}/images/\d+/", path):
-            return _volume(plan, directory, path) or _UNUSED
+            return _classify_volume(plan, directory, path) or _UNUSED
     return None
 
 
-def _volume(plan: Plan, place: str, name: str) -> DiskItem | None:
-    """`place` is a directory, a dataset or a volume group. None: it is not named like the disk of a guest."""
+def _classify_volume(plan: Plan, place: str, name: str) -> DiskItem | None:
+    """Classify a guest volume as a disk in use, a replica, or unused. Returns None if it is not named like
+    one.
+
+    `place` is its directory, dataset or volume group.
+    """
     if (volume := _VOLUME.search(name)) is None:
         return None
     places = {"local": mounts.LOCAL} | {
-        key: one.strip("/") for key, one in plan.old.rows("provd/storage-places", 2)
+        key: location.strip("/") for key, location in plan.old.rows("provd/storage-places", 2)
     }
     for used in plan.old.lines("provd/guest-volumes"):
         # The name of a snapshot follows that of its logical volume.
-        names = (re.escape(one[0]) for one in _VOLUME.finditer(used))
+        names = (re.escape(hit[0]) for hit in _VOLUME.finditer(used))
         if places.get(used.partition(":")[0]) == place and any(
-            re.match(rf"{one}(_|$)", volume[0]) for one in names
+            re.match(rf"{prefix}(_|$)", volume[0]) for prefix in names
         ):
             return DiskItem(GUEST_DISKS, Coverage.BACK)
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
 
 def _covered(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
+    """Yield the archive path and item for the data that mounts hide.
+
+    It is archived, unless it is like a cache.
+    """
     for path, size in covered.sizes(plan.old).items():
         place = _place(covered.on_disk(path))
         is_cache = not size or place == _CACHE or (place == _OWN and size < LARGE)
@@ -244,11 +277,15 @@ def _covered(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
 
 
 def _place(path: str) -> DiskItem | None:
-    return next((thing for pattern, thing in _COMPILED if pattern.fullmatch(path)), None)
+    """Return the item for a path in a well-known place, such as a cache, logs or ISO images, or else None."""
+    return next((item for pattern, item in _COMPILED if pattern.fullmatch(path)), None)
 
 
 def volumes(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
-    """The datasets and logical volumes, mounted or not."""
+    """Yield the name and outcome of each ZFS dataset and logical volume on the erased disks, mounted or not.
+
+    The ZFS snapshots of a dataset follow it as `NAME@*`.
+    """
     old, devices = plan.old, mounts.Devices.of(plan.old)
     own = DiskItem("datasets and volumes that the installer creates", Coverage.BACK, is_usual=True)
     rows = (line.split("\t") for line in old.read("provd/datasets").splitlines())
@@ -259,20 +296,21 @@ def volumes(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
         other = DiskItem(
             "ZFS datasets, apart from their files" if is_mounted == "yes" else title, Coverage.LOST
         )
-        thing = (
+        item = (
             own
             if _INSTALLER_DATASETS.fullmatch(name)
-            else _volume(plan, name.rpartition("/")[0], name) or other
+            else _classify_volume(plan, name.rpartition("/")[0], name) or other
         )
-        yield name, evolve(thing, size=0 if is_mounted == "yes" and thing in (own, other) else _number(used))
-        if _number(in_snapshots) and thing in (own, other):
+        yield name, evolve(item, size=0 if is_mounted == "yes" and item in (own, other) else _number(used))
+        if _number(in_snapshots) and item in (own, other):
             yield f"{name}@*", DiskItem("ZFS snapshots", Coverage.LOST, _number(in_snapshots))
     for group, name, size in old.rows("provd/volumes", 3):
         if devices.is_erased(f"/dev/{group}/{name}"):
             is_own = group == "pve" and name in ("root", "swap", "data")
-            thing = _volume(plan, group, name) or DiskItem("logical volumes", Coverage.LOST)
-            yield f"{group}/{name}", own if is_own else evolve(thing, size=_number(size))
+            item = _classify_volume(plan, group, name) or DiskItem("logical volumes", Coverage.LOST)
+            yield f"{group}/{name}", own if is_own else evolve(item, size=_number(size))
 
 
 def _number(text: str) -> int:
+    """Parse a decimal number, or return 0 if the text is none."""
     return int(text) if re.fullmatch(r"[0-9]{1,20}", text) else 0

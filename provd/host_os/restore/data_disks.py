@@ -14,7 +14,7 @@ from provd.host_os.restore.mounts import Devices, Mount, unescape
 from provd.host_os.scripts import Run, run_script
 
 LONGEST_RESULT = 1500
-"""Characters. It names each pool that was left alone."""
+"""The most characters in the result of a script, which names each pool that was left alone."""
 
 _IMPORT = files(__package__).joinpath("import-pools.sh").read_text()
 
@@ -40,27 +40,31 @@ fi
 
 
 def data_pools(system: Settings) -> frozenset[str] | None:
-    """The pools that a system had imported, except its own. None: provd has not read them."""
+    """Return the ZFS pools that a system had imported, except its root pool, or None if that is unknown."""
     if "provd/zfs-pools" not in system.entries:
         return None
     return system.names("zfs-pools") - {Devices.of(system).root_pool}
 
 
 async def import_data_disks(run: Run, mounts: Sequence[Mount], pools: Collection[str] | None = None) -> str:
-    """Returns the pools, directories and units. `pools` is from `data_pools`. Raises `ProfileFailed`."""
-    found, failures = [], []
+    """Import the ZFS `pools` on the new system, and restore its `mounts`. `pools` is from `data_pools`.
+
+    Returns the pools, directories and units. If any fails, it tries the rest, and then raises
+    `ProfileFailed`.
+    """
+    results, failures = [], []
     for script, text in _scripts(mounts, pools):
         try:
-            found.append(await run_script(run, *script, stdin=encode(text), limit=LONGEST_RESULT))
+            results.append(await run_script(run, *script, stdin=encode(text), limit=LONGEST_RESULT))
         except ProfileFailed as exc:  # the other disks do not depend on it
             failures.append(str(exc))
     if failures:
         raise ProfileFailed("; ".join(failures))
-    return ", ".join(filter(None, found))
+    return ", ".join(filter(None, results))
 
 
 def _scripts(mounts: Sequence[Mount], pools: Collection[str] | None) -> Iterator[tuple[Sequence[str], str]]:
-    """Each with its arguments, and its input."""
+    """Yield the script that imports the pools, then one per mount, each with its arguments and its input."""
     yield (_IMPORT, "unknown" if pools is None else "listed", "\n".join(sorted(pools or ()))), ""
     for mount in mounts:
         # CephFS and the storages in /mnt/pve exist only after the join.

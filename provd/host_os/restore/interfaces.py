@@ -21,64 +21,75 @@ _SOURCE = re.compile(r"^[ \t]*source(-directory)?[ \t]+(\S+).*$", re.MULTILINE)
 
 @frozen
 class Stanza:
+    """An `iface` block of a network file."""
+
     name: str
     method: str
     options: list[tuple[str, str]]
 
     def values(self, *keys: str) -> Sequence[str]:
+        """Return the words of all options with one of these keys. A `-` in a key also matches `_`."""
         return [
             word for key, value in self.options if key.replace("_", "-") in keys for word in value.split()
         ]
 
     @property
     def addresses(self) -> Sequence[IPInterface]:
-        found = []
+        """The valid addresses of the interface, with their prefix length or netmask."""
+        addresses = []
         for text in self.values("address"):
             with suppress(ValueError):
-                found.append(
+                addresses.append(
                     ip_interface(text if "/" in text else "/".join([text, *self.values("netmask")[:1]]))
                 )
-        return found
+        return addresses
 
     @property
     def ports(self) -> Sequence[str]:
+        """The ports of this bridge or bond, of Linux or Open vSwitch."""
         return self.values("bridge-ports", "bond-slaves", "bond-ports", "slaves", "ovs-ports", "ovs-bonds")
 
 
 def stanzas(text: str) -> Sequence[Stanza]:
-    found: list[Stanza] = []
+    """Parse the `iface` blocks in the text of a network file."""
+    blocks: list[Stanza] = []
     options: list[tuple[str, str]] = []
     for line in text.replace("\\\n", " ").splitlines():
         match line.split():
             case ["iface", name, *rest]:
                 options = []
-                found.append(Stanza(name, "".join(rest[1:2]), options))
+                blocks.append(Stanza(name, "".join(rest[1:2]), options))
             case [key, *_] if key == "auto" or key.startswith(("allow-", "source")):
                 options = []
             case [key, *words] if not key.startswith("#"):
                 options.append((key, " ".join(words)))
-    return found
+    return blocks
 
 
 def sourced_patterns(system: Settings) -> Iterator[str]:
+    """Yield the path pattern of each `source` and `source-directory` line in a system's network files."""
     for path in files(system):
         for line in _SOURCE.finditer(system.read(path)):
             yield _pattern(path, line)
 
 
 def files(system: Settings) -> Sequence[str]:
-    """The main file and all that it includes."""
+    """Return the paths of /etc/network/interfaces and of all files that it includes."""
     seen: list[str] = []
     _flatten(system, MAIN, seen)
     return seen
 
 
 def flattened(system: Settings) -> str:
-    """The main file, with the text of the included files in place of its `source` lines."""
+    """Return the text of /etc/network/interfaces, with the included files in place of its `source` lines."""
     return _flatten(system, MAIN, [])
 
 
 def _flatten(system: Settings, path: str, seen: list[str]) -> str:
+    """Return a network file's text with its includes expanded, and add each file that it reads to `seen`.
+
+    It follows links. A file that is missing or was seen already gives an empty text.
+    """
     if path in seen or path not in system.files or len(seen) > MOST_SOURCED:
         return ""
     seen.append(path)
@@ -86,13 +97,18 @@ def _flatten(system: Settings, path: str, seen: list[str]) -> str:
         return _flatten(system, resolve(path, link), seen)
 
     def include(line: re.Match[str]) -> str:
-        return "\n".join(_flatten(system, one, seen) for one in matching(system.files, _pattern(path, line)))
+        return "\n".join(
+            _flatten(system, file, seen) for file in matching(system.files, _pattern(path, line))
+        )
 
     return _SOURCE.sub(include, system.read(path))
 
 
 def matching(paths: Iterable[str], pattern: str) -> Sequence[str]:
-    """The files that a shell would find."""
+    """Return the sorted paths that a shell pattern matches.
+
+    As in a shell, `*` skips slashes and dot files.
+    """
     return sorted(
         path
         for path in paths
@@ -102,9 +118,10 @@ def matching(paths: Iterable[str], pattern: str) -> Sequence[str]:
 
 
 def resolve(path: str, target: str) -> str:
-    """The path that `target` means in the file or link `path`."""
+    """Return the path that `target` means in the file or link `path`, normalized, without leading slash."""
     return posixpath.normpath(posixpath.join("/", posixpath.dirname(path), target)).lstrip("/")
 
 
 def _pattern(path: str, line: re.Match[str]) -> str:
+    """Return the path pattern that a `source` or `source-directory` line in the file `path` includes."""
     return resolve(path, line[2] + ("/*" if line[1] else ""))

@@ -15,27 +15,30 @@ from provd.proxmox.read.guest_config import GuestConfig
 LOCAL = "var/lib/vz"
 GUEST_VOLUME = re.compile(r"/(sub|base)vol-\d")
 _KERNEL_NAME = re.compile(r"/dev/((s|v|xv)d[a-z]|nvme\d|mmcblk\d|md\d|dm-\d)\w*")
-"""Such a name can mean another disk after a restart."""
+"""Matches a device name that can mean another disk after a reboot."""
 _UNIT = re.compile(r"etc/systemd/system/(\w[\w.@\\-]*\.(?:auto)?mount)")
 
 
 @frozen(kw_only=True)
 class Mount:
+    """An entry of /etc/fstab or /etc/crypttab, or a mount unit of systemd."""
+
     source: str
     target: str
     type: str = ""
     options: str = ""
     check: str = "0"
     unit: str = ""
-    """The name of its systemd unit. Empty: it is in /etc/fstab."""
+    """The name of its systemd unit. Empty if it is in /etc/fstab."""
     text: str = ""
     """The content of that unit."""
     was_mounted: bool = True
     problem: str = ""
-    """Why it does not come back."""
+    """Why it is not restored. Empty if it is."""
 
     @property
     def line(self) -> str:
+        """Its line for /etc/fstab, with the option `nofail` added."""
         return f"{self.source} {self.target} {self.type} {_with_nofail(self.options)} 0 {self.check}"
 
 
@@ -45,19 +48,22 @@ class Devices:
 
     uuids: Mapping[str, str]
     system: frozenset[str]
-    """Those on the disks of the root file system."""
+    """The names of the devices on the disks of the root file system."""
     root_pool: str
 
     @classmethod
     def of(cls, old: Settings) -> "Devices":
+        """Collect a system's block devices from its `lsblk` output, and find those on its system disks."""
         root = mounted(old).get("/", "")
         pool = root.partition("/")[0]
         uuids: dict[str, str] = {}
         system = {root} - {""}
         try:
-            disks = [list(_tree(one)) for one in json.loads(old.read("provd/lsblk.json"))["blockdevices"]]
+            disks = [
+                list(_tree(device)) for device in json.loads(old.read("provd/lsblk.json"))["blockdevices"]
+            ]
             for disk in disks:
-                names = {name: str(one.get("uuid") or "") for one in disk for name in _names(one)}
+                names = {name: str(device.get("uuid") or "") for device in disk for name in _names(device)}
                 uuids |= names
                 if root in names or f"LABEL={pool}" in names:
                     system |= names.keys()
@@ -66,9 +72,13 @@ class Devices:
         return cls(uuids, frozenset(system), pool)
 
     def is_erased(self, source: str) -> bool:
+        """Whether the source of a mount is on the system disks, which a rebuild erases."""
         return is_system_device(source, self.system, self.root_pool)
 
     def carry(self, mount: Mount) -> Mount:
+        """Adapt a mount to the new system: use the UUID for a name like /dev/sdb1, or set why it is not
+        restored.
+        """
         if not (mount.source + mount.target).isprintable():
             return evolve(mount, problem="its name has unreadable characters")
         if self.is_erased(mount.source):
@@ -88,10 +98,11 @@ class KeptDirectories:
     """Tells which paths are on data disks or file servers."""
 
     is_kept: Mapping[str, bool]
-    """By mount point."""
+    """For each mount point, whether its data survives a rebuild."""
 
     @classmethod
     def of(cls, old: Settings) -> "KeptDirectories":
+        """Determine for each mount point of a system, except its own, whether a rebuild keeps its data."""
         devices = Devices.of(old)
         return cls(
             {
@@ -102,16 +113,21 @@ class KeptDirectories:
         )
 
     def has(self, path: str) -> bool:
-        return next((self.is_kept[one] for one in (path, *parents(path)) if one in self.is_kept), False)
+        """Whether a path survives a rebuild, because its nearest mount point is on a data disk or file
+        server.
+        """
+        return next((self.is_kept[top] for top in (path, *parents(path)) if top in self.is_kept), False)
 
 
 def _tree(device: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+    """Yield a device of `lsblk`, and then all its descendants."""
     yield device
     for child in device.get("children", ()):
         yield from _tree(child)
 
 
 def _names(device: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the names that a mount can use for a device: its path, tags like `UUID=…`, and /dev/VG/LV."""
     yield str(device.get("path"))
     for key in ("uuid", "label", "partuuid", "partlabel", "id-link"):
         if device.get(key):
@@ -121,28 +137,31 @@ def _names(device: Mapping[str, Any]) -> Iterator[str]:
 
 
 def mounted(system: Settings) -> Mapping[str, str]:
-    """The source of each directory that is mounted now."""
+    """Return the source of each directory that was mounted when the system was read, by mount point."""
     return {unescape(target): source for target, source in system.rows("provd/mounts", 2)}
 
 
 def used_by_guests(system: Settings, pattern: str) -> set[str]:
-    """Searches the configurations of the node's guests."""
+    """Return all matches of a regular expression in the configurations of the node's guests."""
     return set(re.findall(pattern, system.read("provd/guests"), re.MULTILINE))
 
 
 def guest_directories(system: Settings) -> frozenset[str]:
-    """Those that the node's containers mount."""
+    """Return the directories of the node that its containers bind-mount, without the leading slash."""
     raw = GuestConfig.parse(system.read("provd/guests").replace("\n", "\t")).paths()
-    bound = {one.path.lstrip("/") for one in raw if not one.is_common and not one.path.startswith("/dev/")}
+    bound = {
+        bind.path.lstrip("/") for bind in raw if not bind.is_common and not bind.path.startswith("/dev/")
+    }
     return frozenset(used_by_guests(system, r"^mp\d+: /([^,\n]*[^,/\n])") | bound)
 
 
 def storage_directories(system: Settings) -> frozenset[str]:
+    """Return the paths of the node's directory storages, including var/lib/vz, without the leading slash."""
     return frozenset({LOCAL, *(path.strip("/") for path in system.lines("provd/directories"))})
 
 
 def unescape(path: str) -> str:
-    """fstab writes odd bytes in octal, and findmnt in hexadecimal."""
+    """Decode the escaped bytes in a path, which fstab writes in octal, and findmnt in hexadecimal."""
 
     def byte(code: re.Match[bytes]) -> bytes:
         return bytes([int(code[1], 8) if code[1] else int(code[2], 16)])
@@ -153,7 +172,10 @@ def unescape(path: str) -> str:
 
 
 def mounts(old: Settings) -> Iterator[Mount]:
-    """All that the installer did not set up."""
+    """Yield the entries of /etc/fstab and the mount units that the installer did not set up.
+
+    Each is adapted to the new system, or has a `problem` that says why it is not restored.
+    """
     devices = Devices.of(old)
     for source, target, kind, options, _, check in old.rows("etc/fstab", 6):
         if kind and target not in SYSTEM_MOUNTS and not (kind == "swap" and devices.is_erased(source)):
@@ -163,7 +185,7 @@ def mounts(old: Settings) -> Iterator[Mount]:
     for path, entry in sorted(old.files.items()):
         if (unit := _UNIT.fullmatch(path)) and not entry.link:
             keys = dict(re.findall(r"(?m)^(What|Where) *= *(.*\S)", entry.text))
-            is_enabled = any(one.endswith(f".wants/{unit[1]}") for one in old.files)
+            is_enabled = any(link.endswith(f".wants/{unit[1]}") for link in old.files)
             yield devices.carry(
                 Mount(
                     options="" if is_enabled else "noauto",
@@ -176,7 +198,7 @@ def mounts(old: Settings) -> Iterator[Mount]:
 
 
 def encrypted(old: Settings) -> Iterator[Mount]:
-    """The volumes in /etc/crypttab, each with its new line as `text`."""
+    """Yield the volumes in /etc/crypttab, each with its line for the new system as `text`."""
     devices = Devices.of(old)
     for name, source, key, options in old.rows("etc/crypttab", 4):
         volume = devices.carry(Mount(source=source, target=name))
@@ -184,5 +206,5 @@ def encrypted(old: Settings) -> Iterator[Mount]:
 
 
 def _with_nofail(options: str) -> str:
-    """A host must start without a data disk or file server."""
+    """Add `nofail` to mount options, so that a host boots even without its data disk or file server."""
     return ",".join(dict.fromkeys(filter(None, [*options.split(","), "nofail"])))

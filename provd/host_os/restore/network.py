@@ -1,4 +1,4 @@
-"""Decides on the network files, card names and /etc/hosts of the new system."""
+"""Decides on the network files, NIC names and /etc/hosts of the new system."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -28,31 +28,41 @@ _NAMES_CARDS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|
 
 
 def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
+    """Return the `iface` blocks of a system's /etc/network/interfaces and of the files that it includes."""
     return interfaces.stanzas(interfaces.flattened(system))
 
 
 def uses_open_vswitch(system: Settings) -> bool:
-    """Whether its network needs that package, which the installer does not have."""
+    """Whether a system's network needs Open vSwitch, which the installer does not have."""
     return any(stanza.values("ovs-type") for stanza in stanzas(system))
 
 
 def sdn_names(system: Settings) -> set[str]:
-    return {one.name for one in interfaces.stanzas(system.read(interfaces.SDN))}
+    """Return the names of the interfaces that SDN has configured on a system."""
+    return {stanza.name for stanza in interfaces.stanzas(system.read(interfaces.SDN))}
 
 
 def addresses(system: Settings) -> Sequence[IPInterface]:
+    """Return all addresses that a system's network files configure."""
     return [address for stanza in stanzas(system) for address in stanza.addresses]
 
 
 def cards(system: Settings) -> Mapping[str, str]:
-    """The names by MAC address. An address that several cards share cannot pin a name."""
-    found = _CARD.findall(system.read("provd/cards"))
-    macs = [mac for _, mac in found]
-    return {mac: name for name, mac in found if macs.count(mac) == 1}
+    """Return the names of a system's NICs by MAC address.
+
+    An address that several NICs share is left out, because it cannot pin a name.
+    """
+    nics = _CARD.findall(system.read("provd/cards"))
+    macs = [mac for _, mac in nics]
+    return {mac: name for name, mac in nics if macs.count(mac) == 1}
 
 
 def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
-    """The old system as if it had other cards. `macs` has the address of the card that takes each name."""
+    """Return the old settings adapted to other NICs. `macs` has the MAC address of the NIC for each name.
+
+    The addresses in network, udev and link files are replaced. A link file that names a NIC without matching
+    one of the replaced addresses is dropped.
+    """
     before = cards(old)
     replaced = {mac: macs[name] for mac, name in before.items() if name in macs}
     entries = dict(old.entries)
@@ -70,7 +80,7 @@ def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
 
 
 def used_cards(system: Settings) -> frozenset[str]:
-    """The names of the cards that have an address, or are part of a bridge, bond or VLAN."""
+    """Return the names of the NICs that have an address, or are part of a bridge, bond or VLAN."""
     used: set[str] = set()
     for stanza in stanzas(system):
         is_used = stanza.addresses or stanza.method == "dhcp"
@@ -79,7 +89,11 @@ def used_cards(system: Settings) -> frozenset[str]:
 
 
 def link_files(names: Mapping[str, str], own: Files) -> Files:
-    """Files that pin these names. udev uses only one file per card, so an `own` one gets the name."""
+    """Return the systemd link files that pin these NIC names, given by MAC address, including the `own`
+    files.
+
+    udev uses only one file per NIC, so an `own` one that matches a NIC gets its name.
+    """
     files = dict(own)
     for mac, name in names.items():
         matching = {path: entry for path, entry in own.items() if mac in entry.text.lower()}
@@ -98,28 +112,32 @@ def link_files(names: Mapping[str, str], own: Files) -> Files:
 
 
 def renames(names: Mapping[str, str], new: Settings) -> Mapping[str, str]:
-    """The wanted name of each card of the new system that has another one."""
+    """Map the current name of each NIC to rename to its wanted one. `names` has those by MAC address."""
     return {name: names[mac] for mac, name in cards(new).items() if names.get(mac, name) != name}
 
 
 def renamed(text: str, names: Mapping[str, str]) -> str:
+    """Return the text of a network file with each interface name in `names` replaced by its new one."""
     return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], text)
 
 
 def management(system: Settings) -> tuple[IPInterface, str] | None:
-    """The address with the default route, and its gateway. IPv4 comes first."""
-    found = [
+    """Return the address that has the default route, and its gateway, or None. IPv4 is preferred."""
+    routes = [
         (address, gateway)
         for stanza in stanzas(system)
         for gateway in stanza.values("gateway")
         for address in stanza.addresses
         if (":" in gateway) == (address.version == 6)
     ]
-    return min(found, key=lambda one: one[0].version, default=None)
+    return min(routes, key=lambda route: route[0].version, default=None)
 
 
 def static_address(system: Settings) -> StaticAddress | None:
-    """The management address as an option for the installer."""
+    """Return a system's management address, gateway and DNS server as an option for the installer.
+
+    The gateway stands in for a missing DNS server. Returns None if there is no valid address with a gateway.
+    """
     if (found := management(system)) is None:
         return None
     address, gateway = found
@@ -134,21 +152,28 @@ def static_address(system: Settings) -> StaticAddress | None:
 
 
 def name_servers(system: Settings, path: str = RESOLV) -> Sequence[str]:
+    """Return the DNS servers in a system's /etc/resolv.conf, or in another such file."""
     return [server for key, server in system.rows(path, 2) if key == "nameserver"]
 
 
 def needs_service(system: Settings, server: str) -> bool:
-    """Whether a name server is reached only through a program on the node, or through a tunnel."""
+    """Whether a DNS server is reached only through a program on the node, or through a tunnel."""
     return bool(_OWN_SERVER.fullmatch(server)) or server in system.names("tunnelled")
 
 
 def uses_tailscale(system: Settings) -> bool:
-    """Its login is in /var/lib, and so does not come back."""
+    """Whether a system uses Tailscale's DNS server.
+
+    Tailscale's login is in /var/lib, and so is not restored.
+    """
     return any(map(_TAILSCALE.fullmatch, name_servers(system)))
 
 
 def first_name_servers(system: Settings) -> Sequence[str]:
-    """Those that a system can reach before anything is restored."""
+    """Return the DNS servers that a new system can reach before anything is restored.
+
+    With Tailscale, these include the servers that it has replaced.
+    """
     every = [
         *name_servers(system),
         *(name_servers(system, BEFORE_TAILSCALE) if uses_tailscale(system) else ()),
@@ -157,41 +182,48 @@ def first_name_servers(system: Settings) -> Sequence[str]:
 
 
 def management_ports(system: Settings) -> frozenset[str]:
-    """The network cards that carry the management address without a VLAN tag."""
+    """Return the NICs that carry the management address without a VLAN tag."""
     address = management(system)
     return frozenset(
-        one.card for one in (uplinks_to(system, address[0].ip) if address else ()) if not one.tag
+        uplink.card for uplink in (uplinks_to(system, address[0].ip) if address else ()) if not uplink.tag
     )
 
 
 def management_cards(system: Settings) -> frozenset[str]:
-    """Those without a tag, or else those with one."""
-    return management_ports(system) or frozenset(one.card for one in management_uplinks(system, None))
+    """Return the NICs that carry the management address: those without a VLAN tag, or else those with one."""
+    return management_ports(system) or frozenset(uplink.card for uplink in management_uplinks(system, None))
 
 
 def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
-    """Those of the interface with this address, else of the interfaces in its network."""
+    """Return the uplinks of the interface with this address, or else of the interfaces in its network."""
     every = stanzas(system)
-    near = [one for one in every if any(address in own.network for own in one.addresses)]
-    exact = [one for one in near if any(address == own.ip for own in one.addresses)]
-    found = frozenset(way for one in exact or near for way in uplinks(every, one.name))
+    near = [stanza for stanza in every if any(address in own.network for own in stanza.addresses)]
+    exact = [stanza for stanza in near if any(address == own.ip for own in stanza.addresses)]
+    found = frozenset(uplink for stanza in exact or near for uplink in uplinks(every, stanza.name))
     # Other ports of a bridge, such as a tunnel, do not lead to the switch.
-    return frozenset(way for way in found if way.card in cards(system).values()) or found
+    return frozenset(uplink for uplink in found if uplink.card in cards(system).values()) or found
 
 
 def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:
-    """`known` is the node's address in the cluster. It counts if no interface has a gateway."""
+    """Return the uplinks that carry the management address, or else those of the interfaces with DHCP.
+
+    `known` is the node's address in the cluster. It counts if no interface has a gateway.
+    """
     address, every = found[0].ip if (found := management(system)) else known, stanzas(system)
-    leased = (way for one in every if one.method == "dhcp" for way in uplinks(every, one.name))
+    leased = (link for stanza in every if stanza.method == "dhcp" for link in uplinks(every, stanza.name))
     return (address and uplinks_to(system, address)) or frozenset(leased)
 
 
 def moved(old: Settings, new: Settings) -> Settings:
-    """The old settings with the management address and gateway of the new system."""
+    """Return the old settings with the new system's management address and gateway in place of the old ones.
+
+    This changes the network files and /etc/hosts. Nothing changes if the old system had the new IP address
+    too.
+    """
     before, after = management(old), management(new)
     if before is None or after is None or before == after:
         return old
-    if after[0].ip != before[0].ip and after[0].ip in {one.ip for one in addresses(old)}:
+    if after[0].ip != before[0].ip and after[0].ip in {address.ip for address in addresses(old)}:
         return old
     ip = re.escape(str(before[0].ip))
     entries = dict(old.entries)
@@ -204,7 +236,10 @@ def moved(old: Settings, new: Settings) -> Settings:
 
 
 def hosts(old: Settings, new: Settings) -> str:
-    """The old file. Lines with new names, such as another domain, come first and so take precedence."""
+    """Return the merged /etc/hosts: the new system's lines with new names, followed by the old file.
+
+    So new names, such as another domain, take precedence. A new file that has all old lines stays as it is.
+    """
     if set(old.lines(HOSTS)) <= set(new.lines(HOSTS)):
         return new.read(HOSTS)
     known = {name for line in old.lines(HOSTS) for name in line.split()[1:]}

@@ -1,4 +1,4 @@
-"""The network cards of a running member, and their names in a new installation.
+"""Reads the NICs of a running node, and the names that they get in a new installation.
 
 The interactive installers pin names like nic0 with link files. provd installs without them, so udev derives
 the names from the hardware (systemd.net-naming-scheme(7)). The old names come back with the network files.
@@ -15,7 +15,7 @@ from provd.domain.hosts import Mac
 from provd.host_os.scripts import Run, cause
 from provd.proxmox.ssh.shell import shell
 
-# A bond replaces the addresses of its cards.
+# A bond replaces the addresses of its NICs.
 _READ = """\
 r="${PROVD_ROOT:-}"
 for device in "$r"/sys/class/net/*/device; do
@@ -36,10 +36,12 @@ _NAME_POLICY = ("FROM_DATABASE", "ONBOARD", "SLOT", "PATH")
 
 @frozen(kw_only=True)
 class Card:
+    """A physical Ethernet NIC of a node."""
+
     name: str
     mac: Mac
     new_name: str
-    """Its name in a new installation. Empty: another one, which is unknown."""
+    """Its name in a new installation. Empty if it gets another name, which is unknown."""
 
     def __str__(self) -> str:
         renamed = "" if self.new_name == self.name else f", will be {self.new_name or 'renamed'}"
@@ -47,20 +49,26 @@ class Card:
 
 
 async def read_cards(run: Run) -> Sequence[Card]:
-    """Raises `ProfileFailed`."""
-    done, cards = await run(shell(_READ)), []
+    """Read a host's physical Ethernet NICs, with their names in a new installation.
+
+    Raises `ProfileFailed`.
+    """
+    done, nics = await run(shell(_READ)), []
     if done.exit_status != 0:
         raise ProfileFailed(f"its network cards could not be read: {cause(done)}")
     for paragraph in done.stdout.split("\n\n"):
         udev = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         with suppress(Invalid, KeyError):  # It is no Ethernet card.
             name, mac = hardware_name(udev["INTERFACE"]), Mac.parse(udev["MAC"])
-            cards.append(Card(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
-    return cards
+            nics.append(Card(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
+    return nics
 
 
 def _new_name(udev: Mapping[str, str]) -> str:
-    # Debian names USB cards after their MAC address (73-usb-net-by-mac.link).
+    """Return the name that a NIC gets without a link file, from its udev properties, or an empty text if
+    unknown.
+    """
+    # Debian names USB NICs after their MAC address (73-usb-net-by-mac.link).
     policy = ("MAC",) if udev.get("ID_BUS") == "usb" else _NAME_POLICY
     derived = (udev.get(f"ID_NET_NAME_{source}") for source in policy)
     return next(filter(None, derived), "" if "PINNED" in udev else udev["INTERFACE"])

@@ -1,4 +1,4 @@
-"""Decides what the new system gets from the old one. The forecast, the steps and the comparison ask it."""
+"""Decides what the new system gets from the old one. The preview, the steps and the comparison use it."""
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -22,7 +22,10 @@ from provd.host_os.restore.kernel.drivers import Driver, blacklisted, drivers, w
 from provd.host_os.restore.mounts import Mount
 
 BESIDE = ".dpkg-old"
-"""The ending of an old file beside the new one. Programs that read whole directories ignore it."""
+"""The suffix of an old file that is put beside the new one.
+
+Programs that read whole directories ignore it.
+"""
 
 NOT_CHOSEN = "not chosen"
 TOO_LARGE = "over the size limits"
@@ -35,7 +38,7 @@ NO_KEY = "because their key does not come back"
 NO_TARGET = "because what they need does not come back"
 
 PARTS_DEPTH = 3
-"""A link enables a timer, which starts a service, which runs a program."""
+"""How far the needs of a unit are followed: a link enables a timer, whose service runs a program."""
 
 KEYS = "root/.ssh/authorized_keys2"
 
@@ -46,6 +49,8 @@ _ANY_RELEASE = re.compile(r"(?!etc/).*|etc/(aliases|environment|hosts\.\w+|motd|
 
 @frozen(slots=False)
 class Plan:
+    """Which files, packages, drivers, mounts and network settings of an old system a rebuild restores."""
+
     old: Settings
     restore: Restore
     profile: Profile = NO_PROFILE
@@ -56,43 +61,52 @@ class Plan:
     archive_room: int = 0
     """How many bytes of the other files provd can keep."""
     is_saved: bool = False
-    """`old` is from saved settings, whose files the owner can download."""
+    """Whether `old` is from a configuration backup, whose files the owner can download."""
 
     @cached_property
     def topics(self) -> Mapping[str, Topic]:
-        """The files that can come back as a whole."""
-        found = paths.topics(self.old)
-        return {path: one for path, one in found.items() if one not in (Topic.INSTALLATION, Topic.MERGED)}
+        """The topic of each old file that can be restored as a whole, by path."""
+        every = paths.topics(self.old)
+        return {
+            path: topic for path, topic in every.items() if topic not in (Topic.INSTALLATION, Topic.MERGED)
+        }
 
     @cached_property
     def skipped(self) -> Mapping[str, int]:
-        """The files whose content provd does not have."""
+        """The sizes of the files whose content provd does not have, because they are too large or damaged."""
         return {**self.old.sizes("skipped"), **self.old.sizes("damaged")}
 
     @cached_property
     def stock(self) -> Mapping[str, Found]:
+        """The listed files on the old system disks, mainly those that no package brings back, by path."""
         return stock(self.old)
 
     @cached_property
     def drivers(self) -> Sequence[Driver]:
+        """The old system's drivers that did not come with its kernel, such as those from DKMS."""
         return drivers(self.old)
 
     @cached_property
     def empty_directories(self) -> frozenset[str]:
-        """Those that come back."""
+        """The empty directories that are restored. There are none unless the plan restores everything."""
         return frozenset(empty_directories(self.old) if self.has_additions else ())
 
     @cached_property
     def guest_directories(self) -> frozenset[str]:
+        """The directories of the old system that its containers bind-mount."""
         return mounts.guest_directories(self.old)
 
     @cached_property
     def storage_directories(self) -> frozenset[str]:
+        """The paths of the old system's directory storages."""
         return mounts.storage_directories(self.old)
 
     @cached_property
     def packages(self) -> Callable[[str], Packages]:
-        """By the release of the new system."""
+        """A cached function that decides what becomes of each old package, given the new Debian release.
+
+        Without a subscription key, the packages of the enterprise repository count as unavailable.
+        """
         lacks_key = self.repositories is Repositories.ENTERPRISE and not self.profile.subscription_key
         closed = "enterprise.proxmox.com" if lacks_key else ""
         return cache(
@@ -100,70 +114,101 @@ class Plan:
         )
 
     def lost_drivers(self, release: str) -> Sequence[Driver]:
-        chosen = self.packages(release)
-        lacks_headers = any("-headers-" in one.name for one in chosen.on(Course.NO_SOURCE)) and not any(
-            "-headers-" in one.name for one in chosen.on(Course.CARRIED)
-        )
+        """Return the old system's added drivers that are not restored on this Debian release.
 
-        def comes_back(one: Driver) -> bool:
+        Their package, their source files or the kernel headers do not come back.
+        """
+        chosen = self.packages(release)
+        lacks_headers = any(
+            "-headers-" in package.name for package in chosen.on(Course.NO_SOURCE)
+        ) and not any("-headers-" in package.name for package in chosen.on(Course.CARRIED))
+
+        def comes_back(driver: Driver) -> bool:
+            """Whether a driver can be built again, from its package or from its restored source files."""
             if lacks_headers:
                 return False
-            if one.package:
-                return chosen.comes_back(one.package)
-            is_whole = not any(is_below(path, one.source) for path in self.skipped)
-            return self.has_additions and is_whole and f"{one.source}/dkms.conf" in self.topics
+            if driver.package:
+                return chosen.comes_back(driver.package)
+            is_whole = not any(is_below(path, driver.source) for path in self.skipped)
+            return self.has_additions and is_whole and f"{driver.source}/dkms.conf" in self.topics
 
-        return [one for one in self.drivers if not comes_back(one)]
+        return [driver for driver in self.drivers if not comes_back(driver)]
 
     def kept_drivers(self, release: str) -> Sequence[Driver]:
+        """Return the old system's added drivers that are restored on this Debian release."""
         lost = self.lost_drivers(release)
-        return [one for one in self.drivers if one not in lost]
+        return [driver for driver in self.drivers if driver not in lost]
 
     def needs_driver(self, path: str, among: Iterable[Driver]) -> bool:
-        """Whether a file keeps the kernel's own driver out for the sake of one of these."""
+        """Whether an old file in /etc/modprobe.d blacklists a kernel module that one of these drivers
+        replaces.
+        """
         text = self.old.read(path) if path.startswith("etc/modprobe.d/") else ""
-        return bool(text) and any(one.replaces(blacklisted(text)) for one in among)
+        return bool(text) and any(driver.replaces(blacklisted(text)) for driver in among)
 
     def pinned_kernel(self, release: str) -> str:
-        """Empty: there is none, or it does not come back."""
+        """Return the old system's pinned kernel version, or an empty text if there is none or it is not
+        restored.
+        """
         version = "".join(self.old.lines(PINNED_KERNEL)[:1])
-        carried = {one.name.removesuffix("-signed") for one in self.packages(release).on(Course.CARRIED)}
+        carried = {
+            package.name.removesuffix("-signed") for package in self.packages(release).on(Course.CARRIED)
+        }
         return version if carried & {f"proxmox-kernel-{version}", f"pve-kernel-{version}"} else ""
 
     @property
     def is_clean(self) -> bool:
+        """Whether the operator has chosen a clean system, which restores nothing."""
         return self.restore is Restore.CLEAN
 
     @property
     def has_additions(self) -> bool:
+        """Whether the plan restores everything, including the files and packages that the owner has added."""
         return self.restore is Restore.EVERYTHING
 
     @property
     def has_network(self) -> bool:
+        """Whether the old network files are restored.
+
+        They are not for a clean system or a profile with a network.
+        """
         return not self.is_clean and self.profile.network is None and interfaces.MAIN in self.old.files
 
     @property
     def addresses(self) -> Sequence[IPInterface]:
-        """Those that come back in addition to the management address."""
+        """The IP addresses that are restored in addition to the management address."""
         management, _ = network.management(self.old) or (None, "")
-        return [one for one in network.addresses(self.old) if self.has_network and one != management]
+        return [
+            address for address in network.addresses(self.old) if self.has_network and address != management
+        ]
 
     def links(self, former: Mapping[int, str]) -> Sequence[IPAddress]:
-        """Those of `addresses` that were its corosync links, in their order."""
-        own = {str(one.ip): one.ip for one in self.addresses}
+        """Return those of the restored `addresses` that were corosync links, in the order of the link
+        numbers.
+
+        `former` has the address or host name of each old link.
+        """
+        own = {str(address.ip): address.ip for address in self.addresses}
         hosts = {name: ip for ip, *names in map(str.split, self.old.lines(network.HOSTS)) for name in names}
         return [own[ip] for _, link in sorted(former.items()) if (ip := hosts.get(link, link)) in own]
 
     @property
     def profile_names(self) -> set[str]:
-        """The interfaces that the network of the profile uses."""
+        """The names of the interfaces that the network of the profile defines or builds on, without VLAN
+        suffixes.
+        """
         return {
-            name.partition(".")[0] for one in self.profile.network or () for name in (one.name, *one.lower)
+            name.partition(".")[0]
+            for interface in self.profile.network or ()
+            for name in (interface.name, *interface.lower)
         }
 
     @property
     def card_names(self) -> Mapping[str, str]:
-        """By MAC address. With a network from the profile, only the names that it uses are pinned."""
+        """The old NIC names that the new system pins, by MAC address.
+
+        With a network from the profile, only the names that it uses are pinned.
+        """
         used = self.profile_names
         return {
             mac: name for mac, name in network.cards(self.old).items() if self.has_network or name in used
@@ -171,12 +216,21 @@ class Plan:
 
     @property
     def repositories(self) -> Repositories | None:
+        """The Proxmox VE repository for the new system, or None to keep the installer's.
+
+        A subscription key in the profile decides first, then the profile's repository, then the old system's.
+        """
         if self.profile.subscription_key:
             return Repositories.ENTERPRISE
         return self.profile.repositories or (None if self.is_clean else software.repositories(self.old))
 
     @property
     def kernel_arguments(self) -> Sequence[str]:
+        """The old kernel arguments that are restored: none for a clean system, or if the profile sets its
+        own.
+
+        Those with special characters, and blacklists for the sake of lost drivers, are left out.
+        """
         if self.is_clean or self.profile.kernel_arguments is not None:
             return ()
         plain = filter(software.PLAIN_ARGUMENT.fullmatch, software.kernel_arguments(self.old))
@@ -184,15 +238,16 @@ class Plan:
 
     @property
     def mounts(self) -> Sequence[Mount]:
+        """The old system's mounts that are restored, each with whether it was mounted."""
         active = mounts.mounted(self.old)
         return [
-            evolve(one, was_mounted=not active or mounts.unescape(one.target).rstrip("/") in active)
-            for one in mounts.mounts(self.old)
-            if not one.problem and not self.is_clean
+            evolve(mount, was_mounted=not active or mounts.unescape(mount.target).rstrip("/") in active)
+            for mount in mounts.mounts(self.old)
+            if not mount.problem and not self.is_clean
         ]
 
     def obstacle(self, path: str, release: str) -> str:
-        """Why a file does not come back to a system with that release of Debian. Empty: it does."""
+        """Return why a file is not restored on that release of Debian, or an empty text if it is."""
         topic = self.topics[path]
         is_source = topic is Topic.SOURCES
         is_official = is_source and software.is_official(self.old, path)
@@ -210,14 +265,20 @@ class Plan:
             return OLD_RELEASE
         if is_other and _APT_SETTINGS.match(path) and not software.fits_release(self.old, path, release):
             return OLD_RELEASE
-        return self._missing_half(path, release)
+        return self._missing_dependency(path, release)
 
     def is_replaced(self, path: str, release: str) -> bool:
-        """Whether the new system gets another such file, and the forecast says how they differ."""
+        """Whether the profile, an option or a new link file takes the place of an old file.
+
+        The preview then says how they differ.
+        """
         return self.obstacle(path, release) == CONFIGURED or self.topics[path] is Topic.CARDS
 
-    def _missing_half(self, path: str, release: str) -> str:
-        """What belongs together comes back together, or not at all."""
+    def _missing_dependency(self, path: str, release: str) -> str:
+        """Return why a file is not restored because something that belongs to it is not, or an empty text.
+
+        That can be a driver, a DNS service, a package source, its key, or the program of a unit.
+        """
         old, topic = self.old, self.topics[path]
         if path.startswith("etc/modprobe.d/") and self.needs_driver(path, self.lost_drivers(release)):
             return NO_DRIVER
@@ -228,8 +289,8 @@ class Plan:
         ):
             return NO_NAME_SERVER
         if topic is Topic.APT and paths.topic_of(path) is not Topic.APT:
-            users = [one for one in software.source_files(old) if path in paths.signing_keys(old, one)]
-            return NOT_CHOSEN if users and all(self.obstacle(one, release) for one in users) else ""
+            users = [file for file in software.source_files(old) if path in paths.signing_keys(old, file)]
+            return NOT_CHOSEN if users and all(self.obstacle(file, release) for file in users) else ""
         if topic is Topic.SOURCES and not all(
             map(mounts.KeptDirectories.of(old).has, software.local_sources(old, path))
         ):
@@ -237,7 +298,7 @@ class Plan:
         if topic is Topic.SOURCES and self.skipped.keys() & paths.signing_keys(old, path):
             return NO_KEY
         if path.startswith("usr/src/") and any(
-            is_below(path, one.source) for one in self.lost_drivers(release)
+            is_below(path, driver.source) for driver in self.lost_drivers(release)
         ):
             return TOO_LARGE
         if topic is Topic.ADDITIONS and not self._has_targets(path, release, PARTS_DEPTH):
@@ -245,7 +306,11 @@ class Plan:
         return ""
 
     def _has_targets(self, path: str, release: str, depth: int) -> bool:
-        """Whether the programs of a unit come back, the service of a timer, and the target of a link."""
+        """Whether all that a file needs is restored: a unit's programs, a timer's service, or a link's
+        target.
+
+        It follows these up to `depth` levels.
+        """
         found = self.stock.get(path, Found(Kind.FILE))
         if found.kind is Kind.LINK and found.package and not self.packages(release).comes_back(found.package):
             return False
@@ -253,11 +318,12 @@ class Plan:
             if part in self.topics:
                 if part in self.skipped or not self._has_targets(part, release, depth - 1):
                     return False
-            elif any(self._stays_behind(one) for one in (part, *(f"{top}/" for top in parents(part)))):
+            elif any(self._stays_behind(name) for name in (part, *(f"{top}/" for top in parents(part)))):
                 return False
         return True
 
     def _stays_behind(self, path: str) -> bool:
+        """Whether a path is a listed file or directory outside /etc and /var that no package reinstalls."""
         found = self.stock.get(path)
         return (
             found is not None
@@ -267,16 +333,20 @@ class Plan:
 
     @property
     def has_late_name_server(self) -> bool:
-        """Whether a name server answers only when the services of the old system run again."""
-        return any(network.needs_service(self.old, one) for one in network.name_servers(self.old))
+        """Whether a DNS server of the old system answers only when that system's services run again."""
+        return any(network.needs_service(self.old, server) for server in network.name_servers(self.old))
 
     def _is_switched(self, path: str) -> bool:
+        """Whether the profile's choice of a repository turns a source in this old file on or off."""
         is_named = self.profile.repositories or self.profile.subscription_key
         return bool(
             is_named and self.repositories and software.is_switched(self.old, path, self.repositories)
         )
 
     def _is_configured(self, path: str) -> bool:
+        """Whether the profile or the host's options set what this file configures, so that it is not
+        restored.
+        """
         profile = self.profile
         named: Mapping[str, object] = {
             Topic.INTERFACES: profile.network,
@@ -289,10 +359,17 @@ class Plan:
         return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
 
     def conflicts(self, new: Settings) -> Sequence[str]:
-        """Changed files whose package has changed them too. The new system keeps its own."""
-        return [path for path in self._carried(new) if self._conflicts(path, new)]
+        """Return the files that the owner has changed and that the new system's package has changed too.
 
-    def _conflicts(self, path: str, new: Settings) -> bool:
+        The new system keeps its own version of them.
+        """
+        return [path for path in self._restored_paths(new) if self._is_conflict(path, new)]
+
+    def _is_conflict(self, path: str, new: Settings) -> bool:
+        """Whether an old file must not replace the new system's version, because the default has changed.
+
+        Without checksums from the packages, this is assumed for most additions if the Debian release differs.
+        """
         old, topic = self.old, self.topics[path]
         # The network has to work, and FRR reads the files of its earlier releases.
         if topic in (Topic.SOURCES, Topic.INTERFACES) or path.startswith("etc/frr/"):
@@ -305,7 +382,10 @@ class Plan:
         is_other = old.release != new.release
         return exists and is_other and topic is Topic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
 
-    def _carried(self, new: Settings) -> Sequence[str]:
+    def _restored_paths(self, new: Settings) -> Sequence[str]:
+        """Return the paths of the old files that are restored, without those that the new system's packages
+        own.
+        """
         packaged = set(new.lines("provd/packaged")) - new.defaults.keys()
         # The key of a source may belong to a package. The new system keeps its own version of that.
         packaged |= set(self.old.lines("provd/packaged")) & (new.defaults.keys() | new.files.keys())
@@ -316,7 +396,11 @@ class Plan:
         ]
 
     def surplus_sources(self, new: Settings) -> Sequence[str]:
-        """The installer's package sources that the old system did not have, if all of its own come back."""
+        """Return the installer's apt source files that the old system did not have, so that they can be
+        removed.
+
+        There are none unless all official sources of the old system are restored.
+        """
         official = [path for path in software.source_files(self.old) if software.is_official(self.old, path)]
         if not official or any(self.obstacle(path, new.release) for path in official):
             return ()
@@ -329,13 +413,17 @@ class Plan:
         ]
 
     def missing_files(self, new: Settings) -> Files:
-        """What has to be written to the new system. Empty once it is restored."""
+        """Return the files that still have to be written to the new system, by path. Empty once it is
+        restored.
+
+        They include the link files for NIC names, merged files, and conflicting files as `*.dpkg-old`.
+        """
         old = network.moved(self.old, new)
         files = {
-            path + (BESIDE if self._conflicts(path, new) else ""): old.files[path]
-            for path in self._carried(new)
+            path + (BESIDE if self._is_conflict(path, new) else ""): old.files[path]
+            for path in self._restored_paths(new)
         }
-        own_links = {path: one for path, one in files.items() if self.topics.get(path) is Topic.CARDS}
+        own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.CARDS}
         files |= network.link_files(self.card_names, own_links)
         for path, text in self._merged(old, new, files).items():
             files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")
@@ -351,20 +439,26 @@ class Plan:
         }
 
     def _merged(self, old: Settings, new: Settings, files: Files) -> Mapping[str, str]:
-        """The files that combine lines of both systems."""
+        """Return the text of each file that combines lines of both systems, by path.
+
+        These are the account files, /etc/hosts, root's authorized_keys2 and /etc/crypttab.
+        """
         texts = dict(accounts.merged(old, new)) if self.has_additions else {}
         if network.HOSTS in files:
             texts[network.HOSTS] = network.hosts(old, new)
         if KEYS in files:  # The new file has the key with which provd is logged in.
             texts[KEYS] = _with_lines(
-                new, KEYS, (one for one in old.lines(KEYS) if "expiry-time=" not in one)
+                new, KEYS, (key for key in old.lines(KEYS) if "expiry-time=" not in key)
             )
-        if not self.is_clean and (volumes := [one.text for one in mounts.encrypted(old) if not one.problem]):
+        if not self.is_clean and (
+            volumes := [volume.text for volume in mounts.encrypted(old) if not volume.problem]
+        ):
             texts["etc/crypttab"] = _with_lines(new, "etc/crypttab", volumes)
         return texts
 
 
 def _has(system: Settings, path: str, entry: Entry) -> bool:
+    """Whether a system has this file already, as a file that was read or as the default of its package."""
     if path in system.files or path in system.lines("provd/deleted"):
         return entry.matches(system.files.get(path))
     default = system.defaults.get(path)
@@ -372,5 +466,6 @@ def _has(system: Settings, path: str, entry: Entry) -> bool:
 
 
 def _with_lines(system: Settings, path: str, lines: Iterable[str]) -> str:
+    """Return the text of a system's file, with those of `lines` appended that it lacks."""
     added = [line for line in lines if line not in system.lines(path)]
     return "".join(f"{line}\n" for line in [*system.read(path).splitlines(), *added])

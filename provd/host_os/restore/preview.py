@@ -31,26 +31,31 @@ ONLY_SAVED = "only for download from the saved settings"
 LOST_NAME_SERVERS = "name servers that need a service of the old system"
 
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
-"""The name of such a directory would not tell what is in it."""
-_NO_UNFINISHED_STEP = re.compile(r"(?!lib|(proxmox|pve|linux)-(kernel|headers|image)-)")
-"""apt removes old libraries and kernels on every system."""
+"""Matches directories that are too general to stand for their files: the name would not tell what is in them.
+"""
+_NOTABLE_REMOVAL = re.compile(r"(?!lib|(proxmox|pve|linux)-(kernel|headers|image)-)")
+"""Matches the packages whose removal is worth listing. apt removes old libraries and kernels on every system.
+"""
 
 FEW = 10
-"""More files than these are named by their directory, if all in it share one fate."""
+"""More files than these are named by their directory, if all in it have the same outcome."""
 
 
 @frozen
 class Item:
+    """One line of the preview: a title, with the names and total size of what it covers."""
+
     title: str
     names: tuple[str, ...] = ()
     size: int | None = None
     breaks: bool = False
-    """Guests depend on it, or it may be the only copy of their data."""
+    """Whether guests depend on it, or it may be the only copy of their data."""
     is_usual: bool = False
-    """It needs no attention, so only its details have the names."""
+    """Whether it is routine, so that only its details list the names."""
 
     @property
     def heading(self) -> str:
+        """The capitalized title, followed by the size if there is one."""
         return wording.capitalized(self.title) + (f" ({wording.size(self.size)})" if self.size else "")
 
     def __str__(self) -> str:
@@ -59,6 +64,8 @@ class Item:
 
 @frozen
 class Forecast:
+    """What a rebuild restores, changes, loses, archives, or leaves only in the configuration backup."""
+
     comes_back: list[Item] = Factory(list)
     changes: list[Item] = Factory(list)
     lost: list[Item] = Factory(list)
@@ -68,6 +75,7 @@ class Forecast:
     saved: list[Item] = Factory(list)
 
     def of(self, fate: Coverage) -> list[Item]:
+        """Return the list of the items with this outcome, which the caller may change."""
         return {
             Coverage.BACK: self.comes_back,
             Coverage.ARCHIVE: self.archived,
@@ -77,103 +85,121 @@ class Forecast:
 
 
 def shown(names: Iterable[str]) -> str:
+    """Join the first `MOST_SHOWN` names with commas, followed by `and N more` if there are others."""
     every = list(names)
     more = f" and {len(every) - MOST_SHOWN} more" if len(every) > MOST_SHOWN else ""
     return ", ".join(map(one_line, every[:MOST_SHOWN])) + more
 
 
 def forecast(plan: Plan, release: str) -> Forecast:
-    """`release` is the code name of Debian in the new system."""
-    found = Forecast()
-    _network(plan, found)
-    _mounts(plan, found)
-    _files(plan, release, found)
-    _software(plan, release, found)
-    _packages(plan, release, found)
-    _unmeasured(plan, found)
+    """Build the preview of what a rebuild with this plan restores, changes, archives and loses.
+
+    `release` is the code name of Debian in the new system.
+    """
+    preview = Forecast()
+    _add_network(plan, preview)
+    _mounts(plan, preview)
+    _files(plan, release, preview)
+    _add_software(plan, release, preview)
+    _add_packages(plan, release, preview)
+    _add_unmeasured(plan, preview)
     if plan.old.source == "api":
-        _unreadable(plan, found)
+        _add_unreadable(plan, preview)
     elif "provd/stock" not in plan.old.entries:
-        found.lost.append(
+        preview.lost.append(
             Item("all data outside /etc, /root, /home and /usr/local, which these saved settings do not list")
         )
-    for fate in Coverage:
-        found.of(fate).sort(key=lambda item: item.is_usual)
-    return found
+    for outcome in Coverage:
+        preview.of(outcome).sort(key=lambda item: item.is_usual)
+    return preview
 
 
 def _add(
     items: list[Item], title: str, names: Iterable[str], *, breaks: bool = False, is_usual: bool = False
 ) -> None:
+    """Append an item with this title and the distinct `names` to `items`, unless there are no names."""
     if unique := tuple(dict.fromkeys(map(one_line, names))):
         items.append(Item(one_line(title), unique, None, breaks, is_usual))
 
 
-def _network(plan: Plan, found: Forecast) -> None:
+def _add_network(plan: Plan, preview: Forecast) -> None:
+    """Add to the preview which interfaces, NIC names and SDN networks are restored, change or are lost."""
     sdn = network.sdn_names(plan.old)
-    stanzas = [one for one in network.stanzas(plan.old) if one.options and one.name not in sdn]
-    names = [one.name for one in stanzas]
+    stanzas = [stanza for stanza in network.stanzas(plan.old) if stanza.options and stanza.name not in sdn]
+    names = [stanza.name for stanza in stanzas]
     if plan.has_network:
-        _add(found.comes_back, "network", names)
+        _add(preview.comes_back, "network", names)
     else:
-        planned = [one.name for one in plan.profile.network or ()] or ["vmbr0"]
-        _add(found.changes, f"network from the {'profile' if plan.profile.network else 'installer'}", planned)
+        planned = [interface.name for interface in plan.profile.network or ()] or ["vmbr0"]
+        _add(
+            preview.changes, f"network from the {'profile' if plan.profile.network else 'installer'}", planned
+        )
         gone = [name for name in names if name not in planned]
         _add(
-            found.lost,
+            preview.lost,
             "interfaces",
             gone,
             breaks=bool(mounts.used_by_guests(plan.old, r"bridge=([\w.-]+)") & set(gone)),
         )
         _add(
-            found.lost, "network settings", _lost_lines(plan, [one for one in stanzas if one.name in planned])
+            preview.lost,
+            "network settings",
+            _lost_lines(plan, [stanza for stanza in stanzas if stanza.name in planned]),
         )
-    _add(found.comes_back, "names of network cards", plan.card_names.values())
+    _add(preview.comes_back, "names of network cards", plan.card_names.values())
     unpinned = [name for mac, name in network.cards(plan.old).items() if mac not in plan.card_names]
-    _add(found.changes, "network cards that get their names from the new system", unpinned)
-    _add(found.comes_back, "SDN", sorted(sdn))
+    _add(preview.changes, "network cards that get their names from the new system", unpinned)
+    _add(preview.comes_back, "SDN", sorted(sdn))
 
 
 def _lost_lines(plan: Plan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[str]:
-    """The settings of these interfaces that neither the profile nor the installer writes."""
+    """Yield the options of these old interfaces that neither the profile nor the installer writes."""
     static, written = network.static_address(plan.old), ""
     if static is not None and plan.profile.network is not None:
         with suppress(Invalid):  # The check `links` reports it.
             written = interfaces_file(plan.profile.network, Management(static.cidr, static.gateway))
-    planned = {(one.name, *option) for one in interfaces.stanzas(written) for option in one.options}
+    planned = {(stanza.name, *option) for stanza in interfaces.stanzas(written) for option in stanza.options}
     management = set(map(str, (static.cidr, static.cidr.ip, static.gateway))) if static else set()
-    for one in stanzas:
-        for key, value in one.options:
+    for stanza in stanzas:
+        for key, value in stanza.options:
             is_usual = value in management or re.fullmatch(r"netmask|bridge.(ports|stp|fd)|bond.slaves", key)
-            if not is_usual and (one.name, key.replace("_", "-"), value) not in planned:
-                yield f"{one.name}: {key} {value}"
+            if not is_usual and (stanza.name, key.replace("_", "-"), value) not in planned:
+                yield f"{stanza.name}: {key} {value}"
 
 
-def _mounts(plan: Plan, found: Forecast) -> None:
+def _mounts(plan: Plan, preview: Forecast) -> None:
+    """Add to the preview which mounts and encrypted volumes are restored or lost, and lost root mount
+    options.
+    """
     needed = (plan.guest_directories | mounts.storage_directories(plan.old)) - {mounts.LOCAL}
     root = ",".join(options for _, target, _, options in plan.old.rows("etc/fstab", 4) if target == "/")
-    own = [one for one in root.split(",") if not re.fullmatch(r"|defaults|errors=.*|compress=.*", one)]
-    _add(found.lost, "mount options of the root file system", own)
+    own = [
+        option for option in root.split(",") if not re.fullmatch(r"|defaults|errors=.*|compress=.*", option)
+    ]
+    _add(preview.lost, "mount options of the root file system", own)
     for title, every in (
         ("mounts", mounts.mounts(plan.old)),
         ("encrypted volumes", mounts.encrypted(plan.old)),
     ):
         by_problem = defaultdict(list)
-        for one in every:
-            by_problem[one.problem].append(one.source if one.type == "swap" else mounts.unescape(one.target))
+        for mount in every:
+            by_problem[mount.problem].append(
+                mount.source if mount.type == "swap" else mounts.unescape(mount.target)
+            )
         if not plan.is_clean:
-            _add(found.comes_back, title, by_problem.pop("", ()))
+            _add(preview.comes_back, title, by_problem.pop("", ()))
         for problem, targets in by_problem.items():
             breaks = any(is_below(path, target.strip("/")) for path in needed for target in targets)
-            _add(found.lost, f"{title}, because {problem}" if problem else title, targets, breaks=breaks)
+            _add(preview.lost, f"{title}, because {problem}" if problem else title, targets, breaks=breaks)
 
 
-def _things(found: Forecast, things: Iterable[tuple[str, DiskItem]]) -> None:
+def _add_disk_items(preview: Forecast, items: Iterable[tuple[str, DiskItem]]) -> None:
+    """Group named files and volumes by title and outcome, and add one item per group to the preview."""
     groups: defaultdict[DiskItem, dict[str, int]] = defaultdict(dict)
-    for name, thing in things:
-        groups[evolve(thing, size=0)][name] = thing.size
-    for thing, sizes in groups.items():
-        has_sizes = thing.fate is not Coverage.BACK
+    for name, item in items:
+        groups[evolve(item, size=0)][name] = item.size
+    for group, sizes in groups.items():
+        has_sizes = group.fate is not Coverage.BACK
         names = [
             one_line(name, LONGEST_NAME)
             + (
@@ -184,162 +210,182 @@ def _things(found: Forecast, things: Iterable[tuple[str, DiskItem]]) -> None:
             for name in sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
         ]
         size = sum(sizes.values()) if has_sizes else None
-        title = f"{thing.title}, {NO_ROOM}" if thing.lacks_room else thing.title
-        if thing.fate is Coverage.SAVED:
+        title = f"{group.title}, {NO_ROOM}" if group.lacks_room else group.title
+        if group.fate is Coverage.SAVED:
             title += f", {ONLY_SAVED}"
-        found.of(thing.fate).append(Item(title, tuple(names), size, thing.breaks, thing.is_usual))
+        preview.of(group.fate).append(Item(title, tuple(names), size, group.breaks, group.is_usual))
 
 
 def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
-    """A directory stands for many files, if it has no others."""
+    """Replace many files of the same kind by their directory and total size, if it has no other files."""
     kinds, counts = defaultdict(set), Counter[str]()
-    for path, thing in files.items():
+    for path, item in files.items():
         for directory in parents(path):
-            kinds[directory].add(evolve(thing, size=0))
+            kinds[directory].add(evolve(item, size=0))
             counts[directory] += 1
-    found: dict[str, DiskItem] = {}
-    for path, thing in files.items():
-        few = 1 if thing.title in (coverage.DATA, coverage.MOUNTED) else FEW
-        tops = (one for one in reversed(parents(path)) if not _TOO_WIDE.fullmatch(one))
-        top = next((f"{one}/" for one in tops if len(kinds[one]) == 1 and counts[one] > few), path)
-        name = path if thing.title == coverage.MODIFIED else top
-        found[name] = evolve(thing, size=thing.size + (found[name].size if name in found else 0))
-    return found
+    grouped: dict[str, DiskItem] = {}
+    for path, item in files.items():
+        few = 1 if item.title in (coverage.DATA, coverage.MOUNTED) else FEW
+        tops = (parent for parent in reversed(parents(path)) if not _TOO_WIDE.fullmatch(parent))
+        top = next(
+            (f"{parent}/" for parent in tops if len(kinds[parent]) == 1 and counts[parent] > few), path
+        )
+        name = path if item.title == coverage.MODIFIED else top
+        grouped[name] = evolve(item, size=item.size + (grouped[name].size if name in grouped else 0))
+    return grouped
 
 
-def _files(plan: Plan, release: str, found: Forecast) -> None:
+def _files(plan: Plan, release: str, preview: Forecast) -> None:
+    """Add to the preview what becomes of the old files and volumes, and which changes to files are undone."""
     old, files = plan.old, coverage.files(plan, release)
     hidden = covered.sizes(old)
-    visible = _by_directory({path: thing for path, thing in files.items() if path not in hidden})
-    by_path = [(f"/{path}", thing) for path, thing in sorted(visible.items())]
+    visible = _by_directory({path: item for path, item in files.items() if path not in hidden})
+    by_path = [(f"/{path}", item) for path, item in sorted(visible.items())]
     by_path += [(f"/{covered.on_disk(path)}", files[path]) for path in hidden]
-    _things(found, [*by_path, *coverage.volumes(plan)])
-    found.unarchived.update(coverage.unarchived(files))
+    _add_disk_items(preview, [*by_path, *coverage.volumes(plan)])
+    preview.unarchived.update(coverage.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
     _add(
-        found.changes,
+        preview.changes,
         f"files that are {CONFIGURED}",
-        (f"/{path}" for path, one in obstacles.items() if one == CONFIGURED),
+        (f"/{path}" for path, reason in obstacles.items() if reason == CONFIGURED),
     )
     if obstacles.get(network.RESOLV) == NO_NAME_SERVER:
-        servers = (one for one in network.name_servers(old) if network.needs_service(old, one))
-        _add(found.lost, LOST_NAME_SERVERS, servers)
+        servers = (server for server in network.name_servers(old) if network.needs_service(old, server))
+        _add(preview.lost, LOST_NAME_SERVERS, servers)
 
     def of_kind(kind: Kind) -> list[str]:
-        return sorted(path for path, one in plan.stock.items() if one.kind is kind)
+        return sorted(path for path, file in plan.stock.items() if file.kind is kind)
 
     deleted = [path for path in old.lines("provd/deleted") if paths.topic_of(path) is not Topic.SOURCES]
     linked = [
         path
-        for path, one in plan.stock.items()
-        if one.links > 1 and path in files and files[path].fate is Coverage.BACK
+        for path, file in plan.stock.items()
+        if file.links > 1 and path in files and files[path].fate is Coverage.BACK
     ]
     for title, changed in (
         ("deleted files that their packages install again", [*deleted, *of_kind(Kind.DELETED)]),
         ("hard links that become copies", sorted(linked)),
     ):
-        _add(found.changes, title, (f"/{path}" for path in changed))
-    _add(found.changes, "files that dpkg no longer diverts", old.lines("provd/diversions"))
-    _add(found.changes, "alternatives that return to their default", old.lines("provd/alternatives"))
+        _add(preview.changes, title, (f"/{path}" for path in changed))
+    _add(preview.changes, "files that dpkg no longer diverts", old.lines("provd/diversions"))
+    _add(preview.changes, "alternatives that return to their default", old.lines("provd/alternatives"))
     if not plan.has_additions:
-        _add(found.changes, "disabled units that their packages enable again", old.lines("provd/unlinked"))
+        _add(preview.changes, "disabled units that their packages enable again", old.lines("provd/unlinked"))
     touched = [f"/{path}" for path in old.lines("provd/touched") if path not in files]
     title = "files that get owner and mode from their packages, whatever you have set"
-    _add(found.changes, title, sorted([*touched, *old.lines("provd/overrides")]), is_usual=True)
+    _add(preview.changes, title, sorted([*touched, *old.lines("provd/overrides")]), is_usual=True)
 
 
-def _packages(plan: Plan, release: str, found: Forecast) -> None:
+def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
+    """Add to the preview which packages are restored or lost, and which change their version or hold."""
     chosen = plan.packages(release)
-    used = {name for one in chosen.every.values() for name in one.uses}
+    used = {name for package in chosen.every.values() for name in package.uses}
     for course in Course:
         # Those that the owner has asked for come first.
         listed = sorted(
             chosen.on(course),
-            key=lambda one: (not one.is_fixed, one.name in used or one.priority != "optional"),
+            key=lambda package: (
+                not package.is_fixed,
+                package.name in used or package.priority != "optional",
+            ),
         )
         if listed:
-            items = found.comes_back if chosen.comes_back(listed[0].name) else found.lost
-            names = tuple(one_line(str(one)) for one in listed)
+            items = preview.comes_back if chosen.comes_back(listed[0].name) else preview.lost
+            names = tuple(one_line(str(package)) for package in listed)
             items.append(Item(course, names, is_usual=course in (Course.BASE, Course.DECIDED)))
     _add(
-        found.lost,
+        preview.lost,
         "the versions of packages, because apt cannot read its settings",
         plan.old.lines("provd/apt-error"),
     )
-    base = (one.name for one in chosen.on(Course.BASE))
-    _add(found.changes, f"the {Course.BASE} get the versions of the cluster", base, is_usual=True)
+    base = (package.name for package in chosen.on(Course.BASE))
+    _add(preview.changes, f"the {Course.BASE} get the versions of the cluster", base, is_usual=True)
     newer = (
-        one
-        for one in chosen.on(Course.CARRIED)
-        if chosen.is_exact and one.offers and one.version not in one.offers
+        package
+        for package in chosen.on(Course.CARRIED)
+        if chosen.is_exact and package.offers and package.version not in package.offers
     )
-    _add(found.changes, "packages that come back in another version", map(str, newer))
-    unheld = (one.name for one in chosen.every.values() if one.is_held and chosen.comes_back(one.name))
+    _add(preview.changes, "packages that come back in another version", map(str, newer))
+    unheld = (
+        package.name
+        for package in chosen.every.values()
+        if package.is_held and chosen.comes_back(package.name)
+    )
     _add(
-        found.changes,
+        preview.changes,
         "packages that are no longer held",
         () if chosen.is_exact and not plan.is_clean else unheld,
     )
     removed = (name for name in plan.old.lines("provd/removed") if name not in chosen.every)
     _add(
-        found.changes,
+        preview.changes,
         "removed packages, which return if the installer has them",
-        filter(_NO_UNFINISHED_STEP.match, removed),
+        filter(_NOTABLE_REMOVAL.match, removed),
     )
 
 
-def _software(plan: Plan, release: str, found: Forecast) -> None:
+def _add_software(plan: Plan, release: str, preview: Forecast) -> None:
+    """Add to the preview what becomes of boot settings, drivers, repository, subscription and accounts."""
     old = plan.old
     arguments = software.kernel_arguments(old)
     kept = {*plan.kernel_arguments, *(plan.profile.kernel_arguments or ())}
-    _add(found.comes_back, "kernel arguments", (word for word in arguments if word in kept))
-    _add(found.lost, "kernel arguments", (word for word in arguments if word not in kept))
+    _add(preview.comes_back, "kernel arguments", (word for word in arguments if word in kept))
+    _add(preview.lost, "kernel arguments", (word for word in arguments if word not in kept))
     grub = [line for path in old.files if path.startswith("etc/default/grub") for line in old.lines(path)]
     own = re.compile(r"GRUB_(?!CMDLINE|DISTRIBUTOR|DEFAULT=0|TIMEOUT=5|DISABLE_)")
-    _add(found.lost, "boot loader settings", filter(own.match, grub))
+    _add(preview.lost, "boot loader settings", filter(own.match, grub))
     _add(
-        found.comes_back if plan.pinned_kernel(release) else found.lost,
+        preview.comes_back if plan.pinned_kernel(release) else preview.lost,
         "pinned kernel",
         old.lines(PINNED_KERNEL),
     )
     lost = plan.lost_drivers(release)
-    _add(found.comes_back, "drivers", (one.name for one in plan.kept_drivers(release)))
-    cards = {one: sorted(network.used_cards(old).intersection(cards_of(old, one))) for one in lost}
-    _add(found.lost, "drivers", (one.name for one in lost if not cards[one]))
-    in_use = (f"{one.name} ({', '.join(cards[one])})" for one in lost if cards[one])
-    _add(found.lost, "drivers of network cards that are in use", in_use, breaks=True)
+    _add(preview.comes_back, "drivers", (driver.name for driver in plan.kept_drivers(release)))
+    nics = {driver: sorted(network.used_cards(old).intersection(cards_of(old, driver))) for driver in lost}
+    _add(preview.lost, "drivers", (driver.name for driver in lost if not nics[driver]))
+    in_use = (f"{driver.name} ({', '.join(nics[driver])})" for driver in lost if nics[driver])
+    _add(preview.lost, "drivers of network cards that are in use", in_use, breaks=True)
     if before := software.repositories(old):
         after = plan.repositories or Repositories.ENTERPRISE
-        _add(found.comes_back if before is after else found.changes, "repository", [after])
+        _add(preview.comes_back if before is after else preview.changes, "repository", [after])
     if "etc/subscription" in old.files and not plan.profile.subscription_key:
-        found.lost.append(Item("the subscription: reissue its key, and set subscription_key in the profile"))
+        preview.lost.append(
+            Item("the subscription: reissue its key, and set subscription_key in the profile")
+        )
     if (shell := accounts.root_shell(old)) and not shell.endswith("/bash"):
-        found.changes.append(Item(f"the login shell of root becomes bash instead of {one_line(shell)}"))
+        preview.changes.append(Item(f"the login shell of root becomes bash instead of {one_line(shell)}"))
     if plan.is_clean and old.source == "ssh":
         added = (f"/{path}" for path in software.of_installer(release) if path not in old.files)
-        _add(found.changes, "package sources that the installer adds", added)
+        _add(preview.changes, "package sources that the installer adds", added)
     people, others = accounts.names(old)
-    _add(found.comes_back if plan.has_additions else found.lost, "users and groups", people)
+    _add(preview.comes_back if plan.has_additions else preview.lost, "users and groups", people)
     if not plan.has_additions:
-        _add(found.changes, "system accounts, which get what their packages give them", others, is_usual=True)
+        _add(
+            preview.changes, "system accounts, which get what their packages give them", others, is_usual=True
+        )
     if old.release and release != old.release and not plan.is_clean:
         title = f"Debian {one_line(old.release)} becomes {release}, with its own package sources"
-        found.changes.append(Item(f"{title}. A changed file that is new too is put beside it as *{BESIDE}"))
+        preview.changes.append(Item(f"{title}. A changed file that is new too is put beside it as *{BESIDE}"))
 
 
-def _unmeasured(plan: Plan, found: Forecast) -> None:
-    """What provd has not seen may be a backup, or the data of a container."""
+def _add_unmeasured(plan: Plan, preview: Forecast) -> None:
+    """Add to the preview, as lost, what provd could not list or check on the old system.
+
+    It may be a backup, or the data of a container.
+    """
     late = plan.old.names("unmeasured")
     if "sizes" in late:
         title = "more data on the system disk, which provd could not list in time (the next check is faster)"
-        found.lost.append(Item(title, breaks=True))
+        preview.lost.append(Item(title, breaks=True))
     if "checksums" in late:
-        found.lost.append(Item("changes to the files of packages, which provd could not find in time"))
+        preview.lost.append(Item("changes to the files of packages, which provd could not find in time"))
     if "provd/not-uncovered" in plan.old.entries:
-        found.lost.append(Item(f"any {coverage.COVERED}: provd could not look there"))
+        preview.lost.append(Item(f"any {coverage.COVERED}: provd could not look there"))
 
 
-def _unreadable(plan: Plan, found: Forecast) -> None:
+def _add_unreadable(plan: Plan, preview: Forecast) -> None:
+    """Add to the preview, as lost, what provd cannot read through the API when it has no SSH key."""
     unread = (
         "snippets",
         "key files",
@@ -348,15 +394,15 @@ def _unreadable(plan: Plan, found: Forecast) -> None:
         "mount units",
         "additions and data",
     )
-    _add(found.lost, "all that provd cannot read without an SSH key", unread)
+    _add(preview.lost, "all that provd cannot read without an SSH key", unread)
     _add(
-        found.lost,
+        preview.lost,
         "snippets that guests use",
         sorted(mounts.used_by_guests(plan.old, r"local:snippets/[^,\s]+")),
         breaks=True,
     )
     if plan.has_network and not plan.card_names:
-        found.lost.append(Item("the names of the network cards, which the network files need", breaks=True))
+        preview.lost.append(Item("the names of the network cards, which the network files need", breaks=True))
     named = [
         f"/{pattern}"
         for pattern, topic in paths.references(plan.old).items()
@@ -364,4 +410,4 @@ def _unreadable(plan: Plan, found: Forecast) -> None:
         and not is_below(pattern, "etc/network/interfaces.d")
         and pattern not in plan.old.files
     ]
-    _add(found.lost, "files that the network or a mount needs", named, breaks=not plan.is_clean)
+    _add(preview.lost, "files that the network or a mount needs", named, breaks=not plan.is_clean)

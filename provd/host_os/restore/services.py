@@ -1,4 +1,4 @@
-"""What a node uses on the network, according to its settings."""
+"""Finds the network services that a node depends on, according to its settings."""
 
 from collections.abc import Collection
 
@@ -12,5 +12,8 @@ _NETWORK_FILES = ("etc/network/interfaces", "etc/resolv.conf")
 
 
 def of_settings(node: str, settings: Settings, storages: Collection[Storage]) -> list[Service]:
-    shares = [(one.source, unescape(one.target)) for one in mounts(settings)]
+    """Return the network services that a node uses, from its network files, DNS settings, mounts and
+    storages.
+    """
+    shares = [(mount.source, unescape(mount.target)) for mount in mounts(settings)]
     return services.of_node(node, "\n".join(map(settings.read, _NETWORK_FILES)), shares, storages)

@@ -16,17 +16,18 @@ _OF_INSTALLATION = re.compile(
     r"|panic=31"  # The trial of a kernel adds it for one boot.
 )
 PLAIN_ARGUMENT = re.compile(r"[\w.,:=/@+%!()-]+", re.ASCII)
-"""Neither GRUB nor a shell interprets it."""
+"""Matches a kernel argument that neither GRUB nor a shell interprets."""
 
 
 def of_installer(release: str) -> Sequence[str]:
-    """The source files of a new system with this release of Debian."""
+    """Return the paths of the apt source files that the installer creates for this release of Debian."""
     if release == "bookworm":
         return [f"etc/apt/sources.list{name}" for name in ("", ".d/pve-enterprise.list", ".d/ceph.list")]
     return [f"etc/apt/sources.list.d/{name}.sources" for name in ("debian", "pve-enterprise", "ceph")]
 
 
 def source_files(system: Settings) -> Sequence[str]:
+    """Return the paths of a system's apt source files."""
     return list(filter(_SOURCES.fullmatch, system.files))
 
 
@@ -41,6 +42,10 @@ def fits_release(system: Settings, path: str, release: str) -> bool:
 
 
 def repositories(system: Settings) -> Repositories | None:
+    """Return the Proxmox VE repository that a system has enabled, or None if it has none.
+
+    The test repository counts as no-subscription, which wins over enterprise.
+    """
     active = "\n".join(_active(system, path) for path in source_files(system))
     if re.search(r"pve-?(no-subscription|test)", active):
         return Repositories.NO_SUBSCRIPTION
@@ -56,25 +61,29 @@ def is_switched(system: Settings, path: str, wanted: Repositories) -> bool:
 
 
 def has_debian(system: Settings, path: str) -> bool:
-    """Whether a file surely has the main source of its release."""
+    """Whether an apt source file surely enables Debian's main repository for the system's release."""
     suite = rf"(?<![\w-]){re.escape(system.release)}(?![\w-])"
     return bool(re.search(rf"\.debian\.org/debian/?\s+(Suites:.*)?{suite}", _active(system, path)))
 
 
 def local_sources(system: Settings, path: str) -> Sequence[str]:
-    """The directories that the sources in a file are in."""
+    """Return the local directories that the enabled `file:` and `copy:` sources of an apt source file use."""
     return re.findall(r"\b(?:file|copy):/+(\S+)", _active(system, path))
 
 
 def _active(system: Settings, path: str) -> str:
-    """The text without comments and disabled sources."""
+    """Return the text of an apt source file without comments and disabled sources."""
     paragraphs = system.read(path).split("\n\n")
-    active = "\n".join(one for one in paragraphs if not re.search(r"(?mi)^Enabled: *(no|false|0)", one))
+    active = "\n".join(block for block in paragraphs if not re.search(r"(?mi)^Enabled: *(no|false|0)", block))
     return re.sub("#.*", "", active)
 
 
 def kernel_arguments(system: Settings) -> Sequence[str]:
-    """Those of the running kernel, and those that its boot loader has for the next start."""
+    """Return the arguments of the running kernel, followed by others that the boot loader has for the next
+    boot.
+
+    Those that belong to the installation, like `root=`, are left out.
+    """
     running = system.read("provd/cmdline")
     configured = system.read("etc/kernel/cmdline")
     if "BOOT_IMAGE=" in running:
@@ -87,4 +96,5 @@ def kernel_arguments(system: Settings) -> Sequence[str]:
 
 
 def _words(line: str) -> list[str]:
+    """Split a kernel command line into its arguments, without those of the installation, like `root=`."""
     return [word for word in re.findall(r'(?:"[^"]*"|\S)+', line) if not _OF_INSTALLATION.fullmatch(word)]

@@ -12,11 +12,14 @@ from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 
 HA, REPLICATION, STORAGE, KEYS = "ha/resources.cfg", "replication.cfg", "storage.cfg", "priv/authorized_keys"
 CLUSTER_ID = "cluster-id"
-"""Since Proxmox VE 9.3, pmxcfs creates it, and lets nobody write it."""
+"""A file that pmxcfs creates since Proxmox VE 9.3, and lets nobody write."""
 
 _GUEST = re.compile(r"nodes/([^/]+)/(qemu-server|lxc)/([0-9]{1,9})\.conf")
 _OF_OLD_SYSTEMS = re.compile(r"corosync\.conf.*|priv/known_hosts|nodes/[^/]+/(pve-ssl\..*|ssh_known_hosts)")
-"""The old disks have these keys. The node gets new ones, and a corosync.conf with only itself."""
+"""The files that are not restored, because the old disks have these keys.
+
+The node gets new ones, and a corosync.conf with only itself.
+"""
 _PASSING_LOCK = re.compile(r"(?m)^lock: *(backup|migrate)\n")
 _LOCAL_TYPES = ("dir", "btrfs", "lvm", "lvmthin", "zfspool")
 _SECTION = re.compile(r"(?m)^(\w+): *(\S+).*\n?((?:[ \t]+\S.*\n?)*)")
@@ -24,7 +27,7 @@ _SECTION = re.compile(r"(?m)^(\w+): *(\S+).*\n?((?:[ \t]+\S.*\n?)*)")
 
 @frozen
 class Section:
-    """Of a file like storage.cfg."""
+    """A section of a file like storage.cfg."""
 
     type: str
     id: str
@@ -33,19 +36,22 @@ class Section:
 
 @frozen
 class ClusterFiles:
-    """All names and contents are untrusted."""
+    """The saved files of /etc/pve. All names and contents are untrusted."""
 
     files: Files = field(repr=False)
 
     def read(self, path: str) -> str:
+        """Return the text of a file, like storage.cfg, or an empty text if it is not there."""
         return self.files[path].text if path in self.files else ""
 
     @property
     def name(self) -> str:
+        """The cluster's name in corosync.conf, or an empty text."""
         return "".join(re.findall(r"(?m)^\s*cluster_name: *(\S+)", self.read("corosync.conf"))[:1])
 
     @property
     def nodes(self) -> list[str]:
+        """The names of the nodes in corosync.conf."""
         return re.findall(r"(?m)^\s*name: *(\S+)", self.read("corosync.conf"))
 
     @property
@@ -54,7 +60,8 @@ class ClusterFiles:
 
     @property
     def guests(self) -> list[StoredGuest]:
-        found = [
+        """The VMs and containers of all nodes with their configurations, sorted by ID."""
+        guests = [
             StoredGuest(
                 vmid=int(parts[3]),
                 kind="lxc" if parts[2] == "lxc" else "qemu",
@@ -65,36 +72,43 @@ class ClusterFiles:
             for path, entry in self.files.items()
             if (parts := _GUEST.fullmatch(path))
         ]
-        return sorted(found, key=lambda one: one.vmid)
+        return sorted(guests, key=lambda guest: guest.vmid)
 
     @property
     def storages(self) -> Mapping[str, StorageDefinition]:
-        """Proxmox VE has `local` also without an entry."""
-        found = {
+        """The storages in storage.cfg by ID, including `local`, which Proxmox VE has without an entry."""
+        storages = {
             "local": StorageDefinition(storage="local", type="dir", path="/var/lib/vz", content="backup")
         }
-        for _, one in _sections(self.read(STORAGE)):
-            found[one.id] = StorageDefinition(
-                storage=one.id,
-                type=one.type,
-                content=one.options.get("content", "backup" if one.type == "pbs" else ""),
-                shared=one.type not in _LOCAL_TYPES or is_true(one.options.get("shared")),
-                vgname=one.options.get("vgname", ""),
-                pool=one.options.get("pool", ""),
-                path=one.options.get("path", ""),
-                server=one.options.get("server", ""),
-                portal=one.options.get("portal", ""),
+        for _, section in _sections(self.read(STORAGE)):
+            storages[section.id] = StorageDefinition(
+                storage=section.id,
+                type=section.type,
+                content=section.options.get("content", "backup" if section.type == "pbs" else ""),
+                shared=section.type not in _LOCAL_TYPES or is_true(section.options.get("shared")),
+                vgname=section.options.get("vgname", ""),
+                pool=section.options.get("pool", ""),
+                path=section.options.get("path", ""),
+                server=section.options.get("server", ""),
+                portal=section.options.get("portal", ""),
             )
-        return found
+        return storages
 
     def held(self, path: str) -> list[str]:
-        """The IDs of the sections in `HA`, `REPLICATION` or `STORAGE` that `for_last_node` switches off."""
+        """Return the IDs of the sections in `HA`, `REPLICATION` or `STORAGE` that `for_last_node` disables.
+
+        That of an HA resource is followed by its former state.
+        """
         _, _, applies = _HOLDS[path]
-        return [_label(one, path) for _, one in _sections(self.read(path)) if applies(one)]
+        return [_label(section, path) for _, section in _sections(self.read(path)) if applies(section)]
 
     def for_last_node(self, revoked: Collection[str]) -> Files:
-        """`revoked` are more public SSH keys that must not open the new cluster, without type and comment."""
-        files = {path: one for path, one in self.files.items() if not _OF_OLD_SYSTEMS.fullmatch(path)}
+        """Return the files for a new cluster of one node, with HA, replication and its own Ceph storages off.
+
+        corosync.conf, the keys of the old nodes, and the backup and migration locks of guests are removed.
+        `revoked` are more public SSH keys that must not open the new cluster, without type and comment.
+        """
+        files = {path: entry for path, entry in self.files.items() if not _OF_OLD_SYSTEMS.fullmatch(path)}
         files.pop(CLUSTER_ID, None)
         for path in [path for path in files if _GUEST.fullmatch(path)]:
             files[path] = Entry.of(_PASSING_LOCK.sub("", self.read(path)))
@@ -106,6 +120,7 @@ class ClusterFiles:
 
 
 def _label(section: Section, path: str) -> str:
+    """Return the ID of a section for display, followed by its former state if it is an HA resource."""
     return one_line(section.id + (f" (was {section.options.get('state', 'started')})" if path == HA else ""))
 
 
@@ -114,20 +129,23 @@ def _is_enabled(section: Section) -> bool:
 
 
 def _is_own_ceph(section: Section) -> bool:
+    """Whether a section is an enabled RBD or CephFS storage on the cluster's own Ceph, not another one."""
     return section.type in ("rbd", "cephfs") and "monhost" not in section.options and _is_enabled(section)
 
 
 _HOLDS: Mapping[str, tuple[str, str, Callable[[Section], bool]]] = {
     # HA would fence the missing nodes, and start their guests here.
-    HA: ("state", "ignored", lambda one: one.options.get("state") != "ignored"),
+    HA: ("state", "ignored", lambda section: section.options.get("state") != "ignored"),
     # A guest that comes from a backup would overwrite its newer replica.
     REPLICATION: ("disable", "1", _is_enabled),
     # Without its monitors, each access to Ceph hangs.
     STORAGE: ("disable", "1", _is_own_ceph),
 }
+"""For each file: the option and value that disable a section, and which sections get them."""
 
 
 def _sections(text: str) -> Iterator[tuple[re.Match[str], Section]]:
+    """Yield each section of a file like storage.cfg, with the regex match that locates it in the text."""
     for found in _SECTION.finditer(text):
         pairs = (line.split(None, 1) for line in found[3].splitlines())
         options = {words[0]: words[1].strip() if len(words) > 1 else "1" for words in pairs if words}
@@ -136,6 +154,7 @@ def _sections(text: str) -> Iterator[tuple[re.Match[str], Section]]:
 
 
 def _hold(text: str, key: str, value: str, applies: Callable[[Section], bool]) -> str:
+    """Return a file's text with the option `key` set to `value` in each section that `applies` selects."""
     for found, section in reversed(list(_sections(text))):
         if applies(section):
             head, *lines = found[0].rstrip("\n").split("\n")

@@ -1,4 +1,4 @@
-"""Reads /etc/pve, and keeps it apart from the node's own files inside a snapshot."""
+"""Reads /etc/pve, and keeps it apart from the node's own files inside a configuration backup."""
 
 from collections.abc import Iterator
 from importlib.resources import files
@@ -18,30 +18,36 @@ _LIST = "cluster-files"
 
 
 async def read_cluster_files(run: Run) -> Files:
-    """By paths like `storage.cfg`. Raises `ProfileFailed`."""
+    """Download the files in a node's /etc/pve, by paths like `storage.cfg`. Raises `ProfileFailed`."""
     found = await transfer.read_facts(run, _READ)
-    return {path.removeprefix("provd/"): one for path, one in found.items() if not one.is_directory}
+    return {path.removeprefix("provd/"): entry for path, entry in found.items() if not entry.is_directory}
 
 
 def with_cluster_files(system: Settings, cluster: Files) -> Settings:
-    """For storing both as one snapshot."""
-    added = {PVE + path: one for path, one in cluster.items()}
-    names = listing({path: one.size for path, one in added.items()})
+    """Return a node's settings with the files of /etc/pve and their list, to store both as one backup."""
+    added = {PVE + path: entry for path, entry in cluster.items()}
+    names = listing({path: entry.size for path, entry in added.items()})
     return Settings({**added, **system.entries, f"provd/{_LIST}": names})
 
 
 def own_part(stored: Settings) -> Settings:
-    """All that a rebuild or a replacement in a living cluster gets to see."""
+    """Return a configuration backup without the cluster's files that `with_cluster_files` has added.
+
+    This is all that a rebuild or a replacement in a running cluster uses.
+    """
     if not (names := stored.sizes(_LIST).keys() - stored.sizes("files").keys()):
         return stored
-    entries = {path: one for path, one in stored.entries.items() if path not in names}
+    entries = {path: entry for path, entry in stored.entries.items() if path not in names}
     if damaged := stored.sizes("damaged"):
         entries["provd/damaged"] = listing({path: damaged[path] for path in damaged.keys() - names})
     return Settings(entries)
 
 
 def cluster_part(stored: Settings) -> Files | None:
-    """None: an earlier release or a rebuild took this snapshot, or one of these files is damaged."""
+    """Return the files of /etc/pve in a configuration backup, by paths like `storage.cfg`.
+
+    Returns None if an earlier release or a rebuild took the backup, or one of these files is damaged.
+    """
     names = stored.sizes(_LIST).keys()
     if not names or not names <= stored.entries.keys():
         return None
@@ -49,6 +55,10 @@ def cluster_part(stored: Settings) -> Files | None:
 
 
 def cluster_changes(old: Files | None, new: Files) -> Iterator[str]:
+    """Yield one line that names the added, removed and changed files of /etc/pve, if there are any.
+
+    Without `old`, the line names the cluster's configuration as a whole.
+    """
     if old is None:
         yield "the cluster's configuration"
     elif changed := [

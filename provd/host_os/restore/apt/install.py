@@ -27,20 +27,25 @@ _RESTART_FOR = ("-kernel-", "-dkms", "-microcode", "firmware")
 
 
 async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
-    """Returns what it changed. Raises `ProfileFailed` after it has done what it could."""
+    """Install the old packages that the new system lacks, and restore their marks, holds and the kernel pin.
+
+    Returns what it changed. If a promised package fails, it does the rest, and then raises `ProfileFailed`.
+    """
     chosen, present = plan.packages(new.release), installed(new)
     promised = chosen.unmet(present, Course.CARRIED)
     wanted = [*promised, *chosen.unmet(present, Course.IF_OFFERED)]
     failed, problem = await _install(run, plan, new, wanted) if wanted else (set(), "")
-    done = [one for one in wanted if one.name not in failed]
-    marks = chosen.marks({**present, **{one.name: Package(name=one.name, is_manual=True) for one in done}})
+    done = [package for package in wanted if package.name not in failed]
+    marks = chosen.marks(
+        {**present, **{package.name: Package(name=package.name, is_manual=True) for package in done}}
+    )
     for command, names in marks.items():
         if names:
             await run_script(run, 'apt-mark "$@" >&2', command, *names)
-    if any(word in one.name for one in done for word in _RESTART_FOR):
+    if any(word in package.name for package in done for word in _RESTART_FOR):
         await run_script(run, "restart_wanted")
-    changes = [*(one.name for one in done), *(f"the hold of {name}" for name in marks["hold"])]
-    missing = [one.name for one in promised if one.name in failed]
+    changes = [*(package.name for package in done), *(f"the hold of {name}" for name in marks["hold"])]
+    missing = [package.name for package in promised if package.name in failed]
     kernel = plan.pinned_kernel(new.release)
     is_pinned = new.lines(PINNED_KERNEL) == [kernel] == new.lines("provd/kernel")
     if kernel and not is_pinned and not any(kernel in name for name in missing):
@@ -54,32 +59,41 @@ async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
 
 
 async def _install(run: Run, plan: Plan, new: Settings, wanted: Sequence[Package]) -> tuple[set[str], str]:
-    """Returns the names of those that failed, and why."""
+    """Install the `wanted` packages, and return the names of those that failed, and why.
+
+    A package that fails in its old version is tried in any version, unless the owner has fixed its version.
+    """
     chosen = plan.packages(new.release)
-    found = Settings(await transfer.read_facts(run, _OFFERS, *(one.name for one in wanted)))
-    offered = offers(found.read("provd/offers"))
-    requests = {one.name: _request(one, offered.get(one.name, {}), exact=chosen.is_exact) for one in wanted}
+    facts = Settings(await transfer.read_facts(run, _OFFERS, *(package.name for package in wanted)))
+    offered = offers(facts.read("provd/offers"))
+    requests = {
+        package.name: _request(package, offered.get(package.name, {}), exact=chosen.is_exact)
+        for package in wanted
+    }
     failed = {name for name, request in requests.items() if not request}
-    problems = [line[3:] for line in found.lines("provd/update") if line.startswith("E: ")][:1]
+    problems = [line[3:] for line in facts.lines("provd/update") if line.startswith("E: ")][:1]
     problems += ["No source offers the version that is held"] if failed else []
     option = "--no-install-recommends" if chosen.is_exact else "--install-recommends"
     needed = encode("\n".join({"proxmox-ve", *chosen.every}))
     # An old version may not fit the libraries of the new system.
-    free = {one.name for one in wanted if not one.is_fixed and "=" in requests[one.name]}
+    free = {package.name for package in wanted if not package.is_fixed and "=" in requests[package.name]}
     names = list(filter(None, requests.values()))
     while names:
         done = await run(shell(_INSTALL, option, *names), needed)
         if done.exit_status != 0:
             raise ProfileFailed(cause(done))
-        left = set(done.stdout.split())
-        names = sorted(left & free)
-        failed, free = failed | (left - free), set()
-        problems += [cause(done)] if left.difference(names) else []
+        missing = set(done.stdout.split())
+        names = sorted(missing & free)
+        failed, free = failed | (missing - free), set()
+        problems += [cause(done)] if missing.difference(names) else []
     return failed, ". ".join(problems)
 
 
 def _request(package: Package, offered: Mapping[str, Offer], *, exact: bool) -> str:
-    """Empty: it must not be installed in another version."""
+    """Return the argument for `apt-get install`: `NAME=VERSION` if `exact` and that is offered, else `NAME`.
+
+    With `exact`, a held package whose version is not offered gives an empty text: it must not be installed.
+    """
     if exact and package.version in offered:
         return f"{package.name}={package.version}"
     return "" if exact and package.is_held else package.name

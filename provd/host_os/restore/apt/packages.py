@@ -19,14 +19,17 @@ _ESSENTIAL = re.compile(
     | nfs-common | cifs-utils | autofs | mergerfs | ntfs-3g | sshfs | virtiofsd""",
     re.VERBOSE,
 )
-"""Networks and mounts need these."""
+"""Matches the packages that networks and mounts need."""
 _DECIDED = re.compile(
     r"""(grub|shim|systemd-boot).* | linux-image-.*
     | ceph(-(base|mon|mgr|mgr-modules-core|osd|mds|volume|fuse|common))?
     | proxmox-(first-boot|grub|secure-boot-support) | corosync-qdevice""",
     re.VERBOSE,
 )
-"""The installer chooses the boot loader. Ceph and the QDevice have their own steps."""
+"""Matches the packages that are not restored from the old system's list.
+
+The installer chooses the boot loader. Ceph and the QDevice have their own steps.
+"""
 _KERNEL = re.compile(r"(?:proxmox|pve|linux)-(?:kernel|headers)-(\d+\.\d+\.\d.*?)(?:-signed)?")
 _HEADERS = re.compile(r"(proxmox|pve)-(default-)?headers(-\d+\.\d+)?")
 _OF_RELEASE = re.compile(
@@ -37,7 +40,7 @@ PINNED_KERNEL = "etc/kernel/proxmox-boot-pin"
 
 
 class Course(StrEnum):
-    """The value is shown to people."""
+    """What becomes of a package of the old system. The value is shown to people."""
 
     CARRIED = "packages"
     IF_OFFERED = "packages, if a source has them"
@@ -56,28 +59,30 @@ class Offer:
 
     site: str
     is_chosen: bool
-    """apt takes it only because of a pin, or on request, as from backports."""
+    """Whether apt takes it only because of a pin, or on request, as from backports."""
 
 
 @frozen(kw_only=True)
 class Package:
+    """An installed package, with the versions that the system's sources offer."""
+
     name: str
     version: str = ""
     is_held: bool = False
     is_manual: bool = False
     is_broken: bool = False
-    """dpkg has not finished it."""
+    """Whether dpkg has not finished it."""
     priority: str = ""
     needs: frozenset[str] = frozenset()
     """Its dependencies that have no alternative."""
     uses: frozenset[str] = frozenset()
-    """Also the alternatives, and what it recommends."""
+    """All its dependencies, including the alternatives, and what it recommends."""
     offers: Mapping[str, Offer] = {}
-    """By version."""
+    """The sources that offer it, by version."""
 
     @property
     def is_fixed(self) -> bool:
-        """The owner wants exactly this version."""
+        """Whether the owner wants exactly this version, by a hold, a pin, or a source like backports."""
         return self.is_held or (self.version in self.offers and self.offers[self.version].is_chosen)
 
     def __str__(self) -> str:
@@ -87,36 +92,44 @@ class Package:
 
 
 def installed(system: Settings) -> Mapping[str, Package]:
-    """Earlier releases and the API give no versions and no sources."""
+    """Return a system's installed packages by name.
+
+    They have no versions and no sources if an earlier release saved the system, or it was read through the
+    API.
+    """
     offered, manual = offers(system.read("provd/offers")), system.names("wanted")
     details = {
         row[0]: row for line in system.lines("provd/packages") if (row := [*line.split("\t"), *[""] * 3])
     }
-    found = {}
+    packages = {}
     for name, state, priority, *used in ([*line.split(), "", ""] for line in system.lines("provd/installed")):
         _, wish, version, needs, *_ = details.get(name, [""] * 4)
         if _NAME.fullmatch(name):
-            found[name] = Package(
+            packages[name] = Package(
                 name=name,
                 version=version,
                 is_held=wish == "hold",
                 is_manual=name in manual,
                 is_broken=state.startswith(("half-", "unpacked")),
                 priority=priority,
-                needs=frozenset(_names(one.strip() for one in needs.split(",") if "|" not in one)),
+                needs=frozenset(_names(need.strip() for need in needs.split(",") if "|" not in need)),
                 uses=frozenset(_names(used)),
                 offers=offered.get(name, {}),
             )
-    return found
+    return packages
 
 
 def _names(words: Iterable[str]) -> Iterable[str]:
+    """Yield the package name that begins each dependency, without its version or `:any`."""
     return (name[0].removesuffix(":any") for word in words if (name := _NAME.match(word)))
 
 
 def offers(policy: str) -> Mapping[str, Mapping[str, Offer]]:
-    """Reads the output of `apt-cache policy`. A new system does not have the local repositories."""
-    found: dict[str, dict[str, Offer]] = {}
+    """Parse the output of `apt-cache policy` into the offers by package name and version.
+
+    Local repositories are left out, because a new system does not have them.
+    """
+    offered: dict[str, dict[str, Offer]] = {}
     name = version = priority = ""
     for line in policy.splitlines():
         if re.fullmatch(r"\S+:", line):
@@ -125,97 +138,132 @@ def offers(policy: str) -> Mapping[str, Mapping[str, Offer]]:
             version, priority = row.groups()
         elif priority and (row := re.match(r" {6,}(-?\d{1,9}) ((?!file:|copy:|cdrom:)[\w+]+:\S+)", line)):
             is_chosen = int(row[1]) < USUAL_PRIORITY or int(priority) > int(row[1])
-            found.setdefault(name, {}).setdefault(version, Offer(row[2].rstrip("/"), is_chosen))
-    return found
+            offered.setdefault(name, {}).setdefault(version, Offer(row[2].rstrip("/"), is_chosen))
+    return offered
 
 
 @frozen(slots=False)
 class Packages:
+    """The packages of the old system, and what becomes of each."""
+
     every: Mapping[str, Package]
     courses: Mapping[str, Course]
     is_exact: bool
-    """The new system gets these packages in their versions, and none that they only recommend."""
+    """Whether the new system gets these packages in their versions, and none that they only recommend."""
 
     def on(self, *courses: Course) -> list[Package]:
+        """Return the packages that have one of these outcomes, sorted by name."""
         return [self.every[name] for name, course in sorted(self.courses.items()) if course in courses]
 
     def comes_back(self, name: str) -> bool:
+        """Whether the new system gets this package, from the installer or from the restore."""
         return self.courses.get(name) in (Course.CARRIED, Course.IF_OFFERED, Course.BASE)
 
     def unmet(self, new: Mapping[str, Package], *courses: Course) -> list[Package]:
-        """Those that the new system lacks, or has in another version than the owner has chosen."""
+        """Return the packages with one of these outcomes that the new system still needs.
+
+        It lacks them, has not finished them, or has another version than the owner has chosen.
+        """
         return [
-            one
-            for one in self.on(*courses)
-            if one.name not in new
-            or new[one.name].is_broken
-            or (self.is_exact and one.is_fixed and one.version != new[one.name].version)
+            package
+            for package in self.on(*courses)
+            if package.name not in new
+            or new[package.name].is_broken
+            or (self.is_exact and package.is_fixed and package.version != new[package.name].version)
         ]
 
     def marks(self, new: Mapping[str, Package]) -> Mapping[str, list[str]]:
-        """The packages of the new system that apt-mark has to change, by its command."""
-        back = [one for one in self.on(Course.CARRIED, Course.BASE) if self.is_exact and one.name in new]
-        changed = [one for one in back if one.is_manual != new[one.name].is_manual]
+        """Return the packages of the new system that need `apt-mark manual`, `auto` or `hold`, by that
+        command.
+        """
+        back = [
+            package
+            for package in self.on(Course.CARRIED, Course.BASE)
+            if self.is_exact and package.name in new
+        ]
+        changed = [package for package in back if package.is_manual != new[package.name].is_manual]
         return {
-            "manual": [one.name for one in changed if one.is_manual],
-            "auto": [one.name for one in changed if not one.is_manual],
+            "manual": [package.name for package in changed if package.is_manual],
+            "auto": [package.name for package in changed if not package.is_manual],
             "hold": self.unheld(new),
         }
 
     def unheld(self, new: Mapping[str, Package]) -> list[str]:
-        held = (one.name for one in self.on(Course.CARRIED, Course.HELD_VERSION) if one.is_held)
+        """Return the names of the packages that were held, and that the new system has without a hold.
+
+        There are none unless the exact versions are restored.
+        """
+        held = (package.name for package in self.on(Course.CARRIED, Course.HELD_VERSION) if package.is_held)
         return [name for name in held if self.is_exact and name in new and not new[name].is_held]
 
 
 def choose(
     old: Settings, restore: Restore, release: str, *, named: Collection[str] = (), closed: str = ""
 ) -> Packages:
-    """`release` is that of the new system. The profile installs the `named` ones.
+    """Decide for each package of the old system whether it is restored, and if not, why.
 
-    The new system has no access to the sources on the server `closed`.
+    `release` is the Debian release of the new system. The profile installs the `named` packages. The new
+    system has no access to the sources on the server `closed`.
     """
     every = {
-        name: evolve(one, offers={key: it for key, it in one.offers.items() if f"//{closed}/" not in it.site})
-        for name, one in installed(old).items()
+        name: evolve(
+            package,
+            offers={key: offer for key, offer in package.offers.items() if f"//{closed}/" not in offer.site},
+        )
+        for name, package in installed(old).items()
     }
-    knows_sources = any(one.offers for one in every.values())
+    knows_sources = any(package.offers for package in every.values())
     is_exact = release == old.release and knows_sources
-    roots = [name for name, one in every.items() if one.priority == "required" or name == "proxmox-ve"]
-    base = _closure(every, roots, lambda one: one.needs)
+    roots = [
+        name for name, package in every.items() if package.priority == "required" or name == "proxmox-ve"
+    ]
+    base = _closure(every, roots, lambda package: package.needs)
     essential = set() if restore is Restore.CLEAN else _essential(old, every, is_exact=is_exact)
     essential |= every.keys() & named
-    wanted = _closure(every, essential, lambda one: one.uses) if is_exact else essential
-    used = {name for one in every.values() for name in one.uses}
-    chosen = {name for one in every.values() if not _KERNEL.fullmatch(one.name) for name in one.uses}
+    wanted = _closure(every, essential, lambda package: package.uses) if is_exact else essential
+    used = {name for package in every.values() for name in package.uses}
+    chosen = {
+        name for package in every.values() if not _KERNEL.fullmatch(package.name) for name in package.uses
+    }
     kernels = {old.read("provd/kernel").strip(), *old.lines(PINNED_KERNEL)}
 
-    def course(one: Package) -> Course:
-        is_wanted = one.name in wanted or restore is Restore.EVERYTHING
-        kernel = _KERNEL.fullmatch(one.name)
-        if is_exact and one.is_fixed and restore is not Restore.CLEAN and (is_wanted or one.name in base):
-            return Course.CARRIED if one.version in one.offers else Course.HELD_VERSION
-        if _DECIDED.fullmatch(one.name) or (not is_exact and _OF_RELEASE.fullmatch(one.name)):
+    def course(package: Package) -> Course:
+        """Decide whether one package is restored, is left to the installer, or is lost."""
+        is_wanted = package.name in wanted or restore is Restore.EVERYTHING
+        kernel = _KERNEL.fullmatch(package.name)
+        if (
+            is_exact
+            and package.is_fixed
+            and restore is not Restore.CLEAN
+            and (is_wanted or package.name in base)
+        ):
+            return Course.CARRIED if package.version in package.offers else Course.HELD_VERSION
+        if _DECIDED.fullmatch(package.name) or (not is_exact and _OF_RELEASE.fullmatch(package.name)):
             return Course.DECIDED
-        if kernel and not (is_wanted and one.offers and (kernel[1] in kernels or one.name in chosen)):
+        if kernel and not (is_wanted and package.offers and (kernel[1] in kernels or package.name in chosen)):
             return Course.DECIDED
-        if one.name in base and one.name not in essential and not kernel:
+        if package.name in base and package.name not in essential and not kernel:
             return Course.BASE
-        if one.name.startswith("ceph-"):
+        if package.name.startswith("ceph-"):
             return Course.CEPH_MODULES
-        if knows_sources and not one.offers and one.name not in base:
+        if knows_sources and not package.offers and package.name not in base:
             return Course.NO_SOURCE
         if not is_wanted:
             return Course.NOT_CHOSEN
-        if is_exact or one.name in essential:
+        if is_exact or package.name in essential:
             return Course.CARRIED
-        if not one.is_manual or one.priority == "important":
+        if not package.is_manual or package.priority == "important":
             return Course.DECIDED
-        return Course.IF_OFFERED if one.name in used or one.priority == "standard" else Course.CARRIED
+        return Course.IF_OFFERED if package.name in used or package.priority == "standard" else Course.CARRIED
 
-    courses = {name: course(one) for name, one in every.items()}
-    lost = {name for name, one in courses.items() if one is Course.NO_SOURCE}
+    courses = {name: course(package) for name, package in every.items()}
+    lost = {name for name, outcome in courses.items() if outcome is Course.NO_SOURCE}
     while is_exact and (
-        more := {name for name, one in every.items() if courses[name] is Course.CARRIED and one.needs & lost}
+        more := {
+            name
+            for name, package in every.items()
+            if courses[name] is Course.CARRIED and package.needs & lost
+        }
     ):
         courses |= dict.fromkeys(more, Course.NEEDS_LOST)
         lost |= more
@@ -226,33 +274,38 @@ def choose(
 
 
 def _essential(old: Settings, every: Mapping[str, Package], *, is_exact: bool) -> set[str]:
-    found = set(filter(_ESSENTIAL.fullmatch, every))
+    """Return the packages that networks and mounts need, and official NIC drivers with the kernel headers.
+
+    With `is_exact`, the packages of the pinned kernel count too.
+    """
+    names = set(filter(_ESSENTIAL.fullmatch, every))
     for driver in drivers.drivers(old):
         sites = (
             [offer.site for offer in every[driver.package].offers.values()] if driver.package in every else []
         )
         if drivers.cards_of(old, driver) and any(map(OFFICIAL.search, sites)):
-            found |= {driver.package, *filter(_HEADERS.fullmatch, every)}
+            names |= {driver.package, *filter(_HEADERS.fullmatch, every)}
     pinned = old.lines(PINNED_KERNEL) if is_exact else ()
-    return found | {name for name in every if (kernel := _KERNEL.fullmatch(name)) and kernel[1] in pinned}
+    return names | {name for name in every if (kernel := _KERNEL.fullmatch(name)) and kernel[1] in pinned}
 
 
 def _implied(old: Settings, release: str) -> set[str]:
-    """What the settings need, even if the old system does not list it."""
-    found = set()
+    """Return the packages that the old settings need, even if the old system does not list them."""
+    names = set()
     if any(stanza.values("ovs-type") for stanza in interfaces.stanzas(interfaces.flattened(old))):
-        found.add("openvswitch-switch")
+        names.add("openvswitch-switch")
     if "cryptsetup" in old.names("installed") and old.release == "bookworm" != release:
-        found.add("systemd-cryptsetup")  # It was a part of systemd.
-    return found
+        names.add("systemd-cryptsetup")  # It was a part of systemd.
+    return names
 
 
 def _closure(
     every: Mapping[str, Package], roots: Iterable[str], following: Callable[[Package], frozenset[str]]
 ) -> set[str]:
-    found, waiting = set(), list(roots)
+    """Return the names of the installed `roots`, and of all installed packages that `following` leads to."""
+    reached, waiting = set(), list(roots)
     while waiting:
-        if (name := waiting.pop()) in every and name not in found:
-            found.add(name)
+        if (name := waiting.pop()) in every and name not in reached:
+            reached.add(name)
             waiting += following(every[name])
-    return found
+    return reached

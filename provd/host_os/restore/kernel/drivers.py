@@ -26,28 +26,35 @@ _NAME = re.compile(r"\w[\w.+-]*/\w[\w.+~:-]*", re.ASCII)
 
 @frozen(kw_only=True)
 class Driver:
+    """A driver that did not come with the kernel, but was built with DKMS or by hand."""
+
     name: str
     version: str = ""
-    """Empty: it was built without DKMS."""
+    """Its version in DKMS. Empty if it was built without DKMS."""
     package: str = ""
     kernels: frozenset[str] = frozenset()
     modules: frozenset[str]
     rivals: frozenset[str] | None = None
-    """The kernel's own modules for the same devices. None: unknown."""
+    """The kernel's own modules for the same devices, or None if they are unknown."""
 
     @property
     def source(self) -> str:
+        """The directory with its DKMS source, like usr/src/r8125-9.0."""
         return f"usr/src/{self.name}-{self.version}"
 
     def replaces(self, blacklisted: Collection[str]) -> bool:
-        """Whether a blacklist may be there for this driver."""
+        """Whether this driver may replace one of the `blacklisted` modules, so that the blacklist is there
+        for it.
+
+        If its rivals are unknown, any module but its own counts.
+        """
         others = set(blacklisted) - self.modules
         return bool(others if self.rivals is None else others & self.rivals)
 
 
 def drivers(system: Settings) -> Sequence[Driver]:
-    """Those that are installed for a kernel."""
-    found = [
+    """Return the drivers that were added to a system's kernels, with DKMS or by hand."""
+    dkms = [
         Driver(
             name=name.partition("/")[0],
             version=name.partition("/")[2],
@@ -59,15 +66,15 @@ def drivers(system: Settings) -> Sequence[Driver]:
         for name, package, kernels, modules, rivals in system.rows("provd/drivers", 5)
         if _NAME.fullmatch(name) and kernels != "-"
     ]
-    known = {module for one in found for module in one.modules}
-    built = (_MODULE.fullmatch(path) for path, one in stock(system).items() if one.kind is Kind.FILE)
+    known = {module for driver in dkms for module in driver.modules}
+    built = (_MODULE.fullmatch(path) for path, file in stock(system).items() if file.kind is Kind.FILE)
     by_hand = module_names(",".join(module[1] for module in built if module)) - known
-    # Without DKMS, only a network card tells which modules a driver replaces.
+    # Without DKMS, only a NIC tells which modules a driver replaces.
     rivals = {
         module: module_names(others) or None for _, module, others in system.rows("provd/card-drivers", 3)
     }
     return [
-        *found,
+        *dkms,
         *(
             Driver(name=name, modules=frozenset([name]), rivals=rivals.get(name, frozenset()))
             for name in sorted(by_hand)
@@ -76,43 +83,51 @@ def drivers(system: Settings) -> Sequence[Driver]:
 
 
 def cards_of(system: Settings, driver: Driver) -> Sequence[str]:
-    return [card for card, module in system.rows("provd/card-drivers", 2) if module in driver.modules]
+    """Return the names of a system's NICs that use this driver."""
+    return [nic for nic, module in system.rows("provd/card-drivers", 2) if module in driver.modules]
 
 
 def blacklisted(text: str) -> frozenset[str]:
-    """The modules that a file of modprobe, or a kernel argument, keeps from loading."""
+    """Return the modules that a file of modprobe, or a kernel argument, keeps from loading."""
     pattern = r"(?m)^\s*(?:blacklist\s+(\S+)|install\s+(\S+)\s+\S*/(?:true|false)\b|"
     pattern += r"(?:modprobe\.|module_)blacklist=(\S+))"
-    return module_names(",".join("".join(one) for one in re.findall(pattern, text)))
+    return module_names(",".join("".join(groups) for groups in re.findall(pattern, text)))
 
 
 def without_blacklists(arguments: Iterable[str], missing: Collection[Driver]) -> list[str]:
-    """The kernel arguments, except those that make room for one of these drivers."""
-    return [word for word in arguments if not any(one.replaces(blacklisted(word)) for one in missing)]
+    """Return the kernel arguments, except those that blacklist a module that a `missing` driver replaces."""
+    return [word for word in arguments if not any(driver.replaces(blacklisted(word)) for driver in missing)]
 
 
 async def build(run: Run, wanted: Sequence[Driver]) -> Sequence[Driver]:
-    """For the kernel of the next start. Returns those that fail. Raises `ProfileFailed`."""
+    """Build DKMS drivers for the kernel of the next boot, and return those that fail.
+
+    Raises `ProfileFailed`.
+    """
     if not wanted:
         return ()
-    names = {f"{one.name}/{one.version}": one for one in wanted}
+    names = {f"{driver.name}/{driver.version}": driver for driver in wanted}
     script = f'{FUNCTIONS}build_drivers "$@" | tr "\\n" " "'
     failed = (await run_script(run, script, *names, limit=10_000)).split()
-    return [one for name, one in names.items() if name in failed]
+    return [driver for name, driver in names.items() if name in failed]
 
 
 async def build_or_stay(run: Run, running: str) -> str:
-    """Give the next kernel the drivers of the running one, or pin that. Returns those that have failed.
+    """Build the DKMS drivers of the `running` kernel for the next kernel. If any fails, pin the running one.
 
-    Raises `ProfileFailed`.
+    Returns the names of those that failed, or an empty text. Raises `ProfileFailed`.
     """
     return await run_script(run, FUNCTIONS + _BUILD_OR_STAY, running)
 
 
 async def pin(run: Run, kernel: str) -> None:
-    """Raises `ProfileFailed`."""
+    """Pin a kernel on the host, so that its next boots start that one. Raises `ProfileFailed`."""
     await run_script(run, f'{FUNCTIONS}pin_kernel "$1"', kernel)
 
 
 def module_names(names: str) -> frozenset[str]:
+    """Parse a comma-separated list of kernel modules, with `_` for `-` in their names.
+
+    A lone `-` means none.
+    """
     return frozenset(name.replace("-", "_") for name in names.split(",") if name not in ("", "-"))

@@ -1,4 +1,4 @@
-"""Keeps a new system from losing the driver or the name of a network card at its next start."""
+"""Keeps a new system from losing the driver or the name of a NIC at its next boot."""
 
 import re
 from collections.abc import Collection, Sequence
@@ -41,24 +41,32 @@ MOST_CHANGES = 3
 
 @frozen
 class Card:
+    """A connected NIC, and the modules that could drive it after the next boot."""
+
     name: str
     device: str
-    """Like 10ec:8125."""
+    """Its vendor and device ID, like 10ec:8125."""
     modules: frozenset[str]
-    """Those of the next kernel that can drive it."""
+    """The modules of the next kernel that can drive it."""
     absent: frozenset[str]
-    """Those that an `alias` puts in their place, although that kernel does not have them."""
+    """The modules that an `alias` puts in their place, although that kernel does not have them."""
 
     @classmethod
     def from_row(cls, name: str, device: str, modules: str, absent: str) -> Self:
-        """From a line of `connected_cards`."""
+        """Build it from the columns of a line that the shell function `connected_cards` prints."""
         return cls(name, device, drivers.module_names(modules), drivers.module_names(absent))
 
     def objections(self, settings: dict[str, str]) -> Sequence[str]:
-        """The names of the texts that leave it without a driver."""
+        """Return the names of the modprobe files and kernel arguments that leave this NIC without a driver.
+
+        `settings` has their texts by name. They can blacklist its modules, give it to vfio-pci, or alias a
+        missing module.
+        """
         blocked = {name: drivers.blacklisted(text) for name, text in settings.items()}
         is_blocked = self.modules <= frozenset().union(*blocked.values())
-        aliases = (rf"|^\s*alias\s+\S+\s+{re.escape(one).replace('_', '[_-]')}\s*$" for one in self.absent)
+        aliases = (
+            rf"|^\s*alias\s+\S+\s+{re.escape(module).replace('_', '[_-]')}\s*$" for module in self.absent
+        )
         taken = re.compile(rf"(?mi)^[^#\n]*vfio.pci.*ids=\S*{re.escape(self.device)}{''.join(aliases)}")
         return [
             name
@@ -68,33 +76,39 @@ class Card:
 
 
 async def keep_cards(run: Run) -> str:
-    """Take back what would cost a connected card its driver. Returns what it did.
+    """Undo whatever would leave a connected NIC without a driver after a reboot, and return what it did.
 
-    It looks again after each change. Raises `ProfileFailed`, also if the changes have not helped.
+    It pins the running kernel, or disables modprobe files and kernel arguments, and checks again after each
+    change. Raises `ProfileFailed`, also if the changes have not helped.
     """
     done: list[str] = []
-    while change := await _take_back(run):
+    while change := await _fix_missing_driver(run):
         if change in done or len(done) == MOST_CHANGES:
             raise ProfileFailed(f"a network card would still have no driver after a restart: {change}")
         done.append(change)
     return "; ".join(done)
 
 
-async def _take_back(run: Run) -> str:
+async def _fix_missing_driver(run: Run) -> str:
+    """Make one change that keeps a driver for the connected NICs after a reboot, and describe it.
+
+    It pins the running kernel if the next one lacks a driver. Otherwise it disables the modprobe files and
+    kernel arguments that block one. Returns an empty text if there is nothing to change.
+    """
     new = Settings(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
-    cards = [Card.from_row(*row) for row in new.rows("provd/cards", 4)]
-    if not cards:
+    nics = [Card.from_row(*row) for row in new.rows("provd/cards", 4)]
+    if not nics:
         return ""
     new = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))})
     running, following = (new.read(f"provd/{fact}").strip() for fact in ("kernel", "next-kernel"))
-    if (undriven := [one.name for one in cards if not one.modules]) and following not in ("", running):
+    if (undriven := [nic.name for nic in nics if not nic.modules]) and following not in ("", running):
         await drivers.pin(run, running)
         return f"the kernel {following} has no driver for {shown(undriven)}, so provd has pinned {running}"
     files = {path: new.read(path) for path in new.files if "/modprobe.d/" in path}
-    loaders = {path: one for path, one in new.files.items() if path not in files}
+    loaders = {path: entry for path, entry in new.files.items() if path not in files}
     lines = (line for path in loaders for line in new.lines(path))
     settings = files | {word: word for line in lines for word in re.findall(r"[^\s\"']+", line)}
-    if not (affected := {one.name: names for one in cards if (names := one.objections(settings))}):
+    if not (affected := {nic.name: names for nic in nics if (names := nic.objections(settings))}):
         return ""
     wrong = {name for names in affected.values() for name in names}
     if aside := sorted(wrong & files.keys()):
@@ -106,21 +120,28 @@ async def _take_back(run: Run) -> str:
 
 
 async def _drop_arguments(run: Run, files: Files, words: Collection[str]) -> None:
+    """Remove kernel arguments `words` from the boot loader's `files` on the host, and rebuild its menus."""
     pattern = re.compile(rf" ?(?<![^\s\"'])(?:{'|'.join(map(re.escape, words))})(?![^\s\"'])")
-    having = {path: one for path, one in files.items() if pattern.search(one.text)}
+    having = {path: entry for path, entry in files.items() if pattern.search(entry.text)}
     await transfer.upload(
-        run, {path: evolve(one, content=encode(pattern.sub("", one.text))) for path, one in having.items()}
+        run,
+        {path: evolve(entry, content=encode(pattern.sub("", entry.text))) for path, entry in having.items()},
     )
     await run_script(run, _WRITE_MENUS)
 
 
 async def keep_names(run: Run) -> None:
-    """Another kernel can give the cards other names, so pin them first. Raises `ProfileFailed`."""
+    """Pin the names of the NICs in use with link files, if the next boot starts another kernel.
+
+    That kernel could give them other names. Raises `ProfileFailed`.
+    """
     if len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
         return
     new = await read_settings(run, Detail.FILES)
-    own = {path: one for path, one in new.files.items() if paths.topic_of(path) is Topic.CARDS}
+    own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is Topic.CARDS}
     used = {mac: name for mac, name in network.cards(new).items() if name in network.used_cards(new)}
-    if links := {path: one for path, one in network.link_files(used, own).items() if own.get(path) != one}:
+    if links := {
+        path: entry for path, entry in network.link_files(used, own).items() if own.get(path) != entry
+    }:
         await transfer.upload(run, links)
         await run_script(run, _BUILD_INITRD)
