@@ -1,4 +1,4 @@
-"""Follows a machine from its network boot to the first contact of its new system.
+"""The operation steps that follow a machine from its PXE boot to the first contact of its new system.
 
 The machine's requests change the state of the host, and only that state decides what it boots.
 """
@@ -20,6 +20,7 @@ from provd.store.host_changes import Change
 
 
 def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Record that the host gets the installer at its next PXE boot, until the operation's deadline."""
     message = (
         f"{operation.noun} started by {operation.started_by}: the installer will be offered to {host.mac}"
     )
@@ -27,6 +28,7 @@ def offer_installer(services: Services, change: Change, host: Host, operation: O
 
 
 async def _boot(context: Context) -> None:
+    """Start the machine unless it has PXE-booted already, and wait until it has. Fails at the deadline."""
     with context.services.deadlines.deadline(context.host_id, State.PXE_READY):
         if context.host.state is State.PXE_READY:
             await context.services.network_start.run(context.host_id)
@@ -34,6 +36,8 @@ async def _boot(context: Context) -> None:
 
 
 def _wait_while(name: str, state: State) -> Step:
+    """Return a step that waits until the host leaves `state`, and fails at the deadline of that state."""
+
     async def wait(context: Context) -> None:
         await context.services.deadlines.wait_while(context.host_id, state)
 
@@ -41,11 +45,13 @@ def _wait_while(name: str, state: State) -> Step:
 
 
 async def _install(context: Context) -> None:
+    """Wait until the installer has finished, then save the selected disks as an option of the host."""
     await context.services.deadlines.wait_while(context.host_id, State.INSTALLING)
     await context.fleet.change(partial(_remember_disks, context))
 
 
 def _remember_disks(context: Context, change: Change) -> None:
+    """Save the disks selected during this operation as the host's option `disks`, if they differ from it."""
     selection = disk_selections.find(change.db, context.operation.id)
     host = hosts.get(change.db, context.host_id)
     if selection is not None and selection.new_names not in ((), host.options.disks):

@@ -8,19 +8,29 @@ from provd.system.own_machine import is_own, own_macs
 
 
 def runs_provd(host: Host) -> bool:
+    """Whether the host's MAC or IP address belongs to the machine that provd runs on."""
     return str(host.mac) in own_macs() or (host.ip is not None and is_own(host.ip))
 
 
 @frozen(eq=False)
 class Protection:
+    """Tells why a host must not be erased."""
+
     own_guest: OwnGuest
 
     def reason(self, host: Host) -> str:
-        """A sentence without full stop. Empty: the host is not protected."""
+        """Return why the host must not be erased, as a sentence without full stop. Empty if it may be.
+
+        An operator has protected it, or provd runs on it, directly or in a guest.
+        """
         return self.permanent(host) or self.own_guest_on(host)
 
     def permanent(self, host: Host) -> str:
-        """Like `reason`, without what ends when provd's own guest moves to another node."""
+        """Return why the host must not be erased: an operator has protected it, or provd runs directly on it.
+
+        Unlike `reason`, it ignores provd's own guest, which can move to another node. Empty if neither
+        applies.
+        """
         if host.protected:
             return f"{host.hostname} is protected: {host.protected}"
         if runs_provd(host):
@@ -28,7 +38,10 @@ class Protection:
         return ""
 
     def own_guest_on(self, host: Host) -> str:
-        """Whether provd runs in a guest on `host`, as a sentence without full stop."""
+        """Return a sentence, without full stop, that provd runs in a guest on `host`.
+
+        Empty if it does not.
+        """
         guest = self.own_guest.last
         if guest is not None and guest.node.lower() == host.hostname.lower():
             return f"provd runs in guest {guest.vmid} ({guest.name}) on {host.hostname}"

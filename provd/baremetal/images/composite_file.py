@@ -20,6 +20,7 @@ class Extent:
         return self.length
 
     def cut(self, start: int, end: int) -> "Extent":
+        """Return the extent for bytes `start` to `end` (exclusive), counted from the start of this one."""
         return Extent(self.path, self.offset + start, end - start)
 
 
@@ -28,11 +29,13 @@ Part = bytes | Extent
 
 @frozen
 class CompositeFile:
+    """A file to serve that is the concatenation of `parts`."""
+
     parts: tuple[Part, ...]
     etag: str
     """A strong validator, with quotes (RFC 9110 §8.8.3)."""
     private: bool = False
-    """Its layout differs between operations, so a cache must keep no part of it."""
+    """Whether its layout differs between operations, so that a cache must keep no part of it."""
     size: int = field(init=False)
 
     @size.default
@@ -40,17 +43,17 @@ class CompositeFile:
         return sum(len(part) for part in self.parts)
 
     def slice(self, start: int, end: int) -> tuple[Part, ...]:
-        """The non-empty parts for bytes `start` to `end` (exclusive).
+        """Return the non-empty parts for bytes `start` to `end` (exclusive).
 
         Raises `ValueError` if the range is not within the file.
         """
         if not 0 <= start <= end <= self.size:
             raise ValueError(f"bytes {start} to {end} are not within a file of {self.size} bytes")
-        found: list[Part] = []
+        sliced: list[Part] = []
         before = 0
         for part in self.parts:
             first, last = max(start - before, 0), min(end - before, len(part))
             if first < last:
-                found.append(part.cut(first, last) if isinstance(part, Extent) else part[first:last])
+                sliced.append(part.cut(first, last) if isinstance(part, Extent) else part[first:last])
             before += len(part)
-        return tuple(found)
+        return tuple(sliced)

@@ -47,6 +47,7 @@ def locked(path: Path, *, patience: float = 0) -> Iterator[bool]:
 
 
 def _lock(descriptor: int) -> bool:
+    """Try to take an exclusive `flock` without waiting. Returns False if it is locked already."""
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
@@ -55,7 +56,7 @@ def _lock(descriptor: int) -> bool:
 
 
 def need_room(path: Path, size: int) -> None:
-    """Raises `Refused` when `size` more bytes do not fit on the file system of `path`."""
+    """Raise `Refused` unless `size` more bytes and a reserve fit on the file system of `path`."""
     free = shutil.disk_usage(path).free
     if free < size + SPARE_BYTES:
         raise Refused(
@@ -65,18 +66,19 @@ def need_room(path: Path, size: int) -> None:
 
 
 def sync(file: BinaryIO) -> None:
+    """Flush the file and force its data to disk."""
     file.flush()
     os.fdatasync(file.fileno())
 
 
 def age(path: Path) -> float:
-    """Seconds since the last write in a directory."""
+    """Return the seconds since the last write to a directory or to a file directly in it."""
     newest = max(file.stat().st_mtime for file in (path, *path.iterdir()))
     return time.time() - newest
 
 
 def explain(exc: OSError) -> Refused:
-    """Convert a disk error to a message."""
+    """Convert an `OSError` of the disk to a `Refused` with a message for the user."""
     if exc.errno == errno.ENOSPC:
         return Refused("the disk is full. Free some space and retry: the import resumes where it stopped")
     return Refused(f"{exc.filename or 'the disk'}: {(exc.strerror or str(exc)).lower()}")

@@ -21,9 +21,9 @@ SAMPLE_SECONDS = 0.25
 SMOOTHING_SECONDS = 3.0
 """Shows a change of speed within seconds, but hides short interruptions."""
 SLOWEST = 1024
-"""Bytes per second. Below that, no time left is shown."""
+"""The lowest speed, in bytes per second, for which the time left is shown."""
 KEPT = 256
-"""Inactive downloads to remember, in case they resume."""
+"""The number of inactive downloads to remember, in case they resume."""
 
 
 @frozen(kw_only=True)
@@ -40,11 +40,11 @@ class Progress:
     """Bytes per second, smoothed."""
     since: datetime
     complete: bool
-    """The whole file was sent, in one or more requests."""
+    """Whether the whole file was sent, in one or more requests."""
 
     @property
     def seconds_left(self) -> float | None:
-        """None if the download is stalled."""
+        """The estimated seconds until the download is complete, or None if it is stalled."""
         return (self.total - self.sent) / self.rate if self.rate >= SLOWEST else None
 
 
@@ -52,13 +52,16 @@ Key = tuple[HostId, OperationId | None, str]
 
 
 class Downloads:
-    """`finished` is called when a file is complete, or its connection was lost."""
+    """Tracks the downloads of all machines.
+
+    `finished` is called when a file is complete, or its connection was lost.
+    """
 
     def __init__(self, finished: Callable[[Progress], None]) -> None:
         self.change_signal = ChangeSignal()
         """Notified when `current` changes, a few times a second, while `notify_changes` runs."""
         self.sent: Counter[str] = Counter()
-        """Bytes by file name, since the start."""
+        """The bytes sent by file name, since provd started."""
         self._finished = finished
         self._files: dict[Key, _File] = {}
         self._readers: Counter[HostId] = Counter()
@@ -90,9 +93,9 @@ class Downloads:
         return Download(self, key, file, start, total if stop is None else stop)
 
     def current(self) -> list[Progress]:
-        """Active downloads, oldest first."""
-        moving = [(key, file) for key, file in self._files.items() if file.readers]
-        return sorted((_progress(key, file) for key, file in moving), key=lambda each: each.since)
+        """Return the progress of the active downloads, oldest first."""
+        active = [(key, file) for key, file in self._files.items() if file.readers]
+        return sorted((_progress(key, file) for key, file in active), key=lambda progress: progress.since)
 
     def is_reading(self, host_id: HostId) -> bool:
         """Whether the host is downloading a file."""
@@ -107,15 +110,21 @@ class Downloads:
             await trio.sleep(NOTIFY_SECONDS)
 
     def _forget_old(self) -> None:
+        """Drop the oldest inactive downloads, so that at most `KEPT` of them remain."""
         idle = [key for key, file in self._files.items() if not file.readers]
         for key in idle[: max(0, len(idle) - KEPT)]:
             del self._files[key]
 
     def moved(self, name: str, count: int) -> None:
+        """Add `count` bytes to the total sent of the file `name`, and signal a change."""
         self.sent[name] += count
         self._changed.set()
 
     def ended(self, key: Key, file: "_File", *, cut: bool) -> None:
+        """Record the end of a request, and call `finished` if it completed the file or was interrupted.
+
+        `cut` means that the request ended before its last byte. A complete file is reported only once.
+        """
         file.readers -= 1
         self._readers[key[0]] -= 1
         if not self._readers[key[0]]:
@@ -139,6 +148,7 @@ class Download:
     _stop: int
 
     def advance(self, count: int) -> None:
+        """Record that `count` more bytes of this request were sent."""
         self._file.add(self._position, count)
         self._position += count
         self._downloads.moved(self._key[2], count)
@@ -150,6 +160,8 @@ class Download:
 
 @define(kw_only=True)
 class _File:
+    """The state of one machine's download of one file, shared by all its requests."""
+
     total: int
     since: datetime
     measured_at: float
@@ -160,6 +172,7 @@ class _File:
     reached: int = 0
     """The file was sent without gaps up to here."""
     told: bool = False
+    """Whether its completion was reported."""
     fresh: int = 0
     """Bytes since the last speed measurement."""
     speed: float = 0.0
@@ -171,6 +184,7 @@ class _File:
         return self.reached >= self.total
 
     def add(self, start: int, count: int) -> None:
+        """Record that `count` bytes from offset `start` were sent, and update position and speed."""
         self.position = start + count
         if start <= self.reached < self.position:
             self.reached = self.position
@@ -178,6 +192,7 @@ class _File:
         self.measure()
 
     def measure(self) -> None:
+        """Update the moving average of the speed, at most once in `SAMPLE_SECONDS`."""
         passed = trio.current_time() - self.measured_at
         if passed < SAMPLE_SECONDS:
             return
@@ -189,6 +204,7 @@ class _File:
 
 
 def _progress(key: Key, file: _File) -> Progress:
+    """Update the measured speed of a download, and return its current progress."""
     host_id, operation_id, name = key
     file.measure()
     return Progress(

@@ -1,7 +1,7 @@
 """Drivers for the live system, from the kernel package on the installer's ISO.
 
-The installer's initrd finds its ISO without a network, so it has few drivers for network cards. The package
-has all modules of the same kernel, signed for Secure Boot.
+The installer's initrd finds its ISO without a network, so it has few drivers for NICs. The package has all
+modules of the same kernel, signed for Secure Boot.
 """
 
 import logging
@@ -23,16 +23,19 @@ from provd.domain.errors import BadImage
 log = logging.getLogger("provd.images")
 
 DRIVERS = "drivers-3.img"
-"""A file in an image's directory."""
+"""The name of the driver archive in an image's directory."""
 PREVIOUS_DRIVERS = "drivers-2.img"
-"""It lacks firmware and some dependencies, but is used until provd has replaced it."""
+"""An older driver archive.
+
+It lacks firmware and some dependencies, but is used until provd has replaced it.
+"""
 OLD_DRIVERS = "drivers.img"
-"""provd 0.3.0 created it. It lacks modules for NVMe."""
+"""The driver archive of provd 0.3.0. It lacks modules for NVMe."""
 
 MODULE = re.compile(r"lib/modules/[^/]+/kernel/.+")
 MODULE_LIST = re.compile(r"lib/modules/[^/]+/modules\.(?:order|builtin)")
 WANTED = (
-    # network cards
+    # NICs
     *("drivers/net/ethernet/", "drivers/net/usb/", "drivers/net/hyperv/", "drivers/net/vmxnet3/"),
     *("drivers/net/virtio_net", "drivers/net/xen-netfront"),
     # disks
@@ -49,13 +52,13 @@ WANTED = (
     *("crypto/crc", "crypto/hkdf", "net/core/", "net/ipv4/udp_tunnel", "net/ipv6/ip6_udp_tunnel"),
     *("net/psample/", "net/tls/", "net/xfrm/xfrm_algo"),
 )
-"""The beginnings of their names below `kernel/`."""
+"""The modules to include, by the beginning of their path below `kernel/`."""
 UNWANTED = (
     *("drivers/net/ethernet/mellanox/mlxsw/", "drivers/net/ethernet/marvell/prestera/"),  # switches
     *("drivers/scsi/bfa/", "drivers/scsi/elx/", "drivers/scsi/lpfc/", "drivers/scsi/qla"),  # Fibre Channel
 )
 LARGE_FIRMWARE = ("netronome/", "liquidio/")
-"""Tens of megabytes for rare cards."""
+"""Firmware that is left out: tens of megabytes for rare NICs."""
 KERNEL_VERSION_AT = 0x20E
 """The offset of its version in a kernel, minus 0x200 (Linux x86 boot protocol)."""
 KERNEL_HEADER = 0x10300
@@ -63,32 +66,33 @@ KERNEL_HEADER = 0x10300
 
 
 def find_drivers(directory: Path) -> Path | None:
-    """The best archive that the image in `directory` has."""
+    """Return the newest usable driver archive of the image in `directory`, or None if it has none."""
     return next(filter(Path.exists, (directory / DRIVERS, directory / PREVIOUS_DRIVERS)), None)
 
 
 def write_drivers(
     file: BinaryIO, volume: Volume, kernel: bytes, target: BinaryIO, check: Callable[[], None]
 ) -> bool:
-    """Write an archive for Linux' initial file system to `target`. False: the ISO has no such package.
+    """Write the NIC and disk drivers of an ISO, with their firmware, to `target` as an initramfs archive.
 
-    `file` is the open ISO, `kernel` the start of its kernel. `check` is called often, and can raise an
-    exception to stop.
+    Returns False if the ISO has no kernel package with such drivers. `file` is the open ISO, `kernel` the
+    start of its kernel. `check` is called often, and can raise an exception to stop.
     """
     version = kernel_version(kernel)
-    package = next((one for one in volume.listing(PACKAGES) if f"-kernel-{version}" in one.name), None)
+    package = next((entry for entry in volume.listing(PACKAGES) if f"-kernel-{version}" in entry.name), None)
     if not version or package is None:
         return False
     # The package is read twice, because a module can come before the one that needs it.
     available = [
-        parse_module(one.path, one.content) for one in package_files(file, package, MODULE.fullmatch, check)
+        parse_module(module.path, module.content)
+        for module in package_files(file, package, MODULE.fullmatch, check)
     ]
-    modules = with_dependencies((one for one in available if is_wanted(one.path)), available)
+    modules = with_dependencies((module for module in available if is_wanted(module.path)), available)
     paths = {module.path for module in modules}
     drivers = package_files(file, package, lambda path: path in paths or MODULE_LIST.fullmatch(path), check)
     soft = sorted({name for module in modules for name in module.soft_depends})
     files = chain(
-        ((one.path, one.content) for one in drivers),
+        ((driver.path, driver.content) for driver in drivers),
         read_firmware(file, volume, {name for module in modules for name in module.firmware}, check),
         [("soft-dependencies", "\n".join(soft).encode())],
     )
@@ -97,6 +101,7 @@ def write_drivers(
 
 
 def is_wanted(path: str) -> bool:
+    """Whether the live system needs the kernel module at this path, such as a NIC or disk driver."""
     name = path.partition("/kernel/")[2]
     return name.startswith(WANTED) and not name.startswith(UNWANTED)
 
@@ -104,8 +109,13 @@ def is_wanted(path: str) -> bool:
 def read_firmware(
     file: BinaryIO, volume: Volume, names: Collection[str], check: Callable[[], None]
 ) -> Iterator[tuple[str, bytes]]:
-    """Path and content of those that the ISO has. Most cards work without them."""
-    package = next((one for one in volume.listing(PACKAGES) if one.name.startswith("pve-firmware_")), None)
+    """Yield path and content of each named firmware file that the ISO's package `pve-firmware` has.
+
+    Very large firmware is left out, and a damaged package yields nothing. Most NICs work without firmware.
+    """
+    package = next(
+        (entry for entry in volume.listing(PACKAGES) if entry.name.startswith("pve-firmware_")), None
+    )
     if package is None:
         return
     names = [name for name in names if not name.startswith(LARGE_FIRMWARE)]
@@ -116,19 +126,19 @@ def read_firmware(
         file, package, lambda path: path in paths or posixpath.dirname(path) in vendors, check
     )
     try:
-        found = {one.path: one for one in files}
+        by_path = {blob.path: blob for blob in files}
     except BadImage as exc:
         log.warning("the live system gets no firmware: %s", exc)
         return
-    for path in sorted(paths & found.keys()):
-        link = found[path].link
-        source = found.get(posixpath.normpath(f"{path}/../{link}") if link else path)
+    for path in sorted(paths & by_path.keys()):
+        link = by_path[path].link
+        source = by_path.get(posixpath.normpath(f"{path}/../{link}") if link else path)
         if source is not None and source.content:
             yield path, source.content
 
 
 def write_archive(files: Iterable[tuple[str, bytes]], target: BinaryIO) -> None:
-    """With the files below /provd."""
+    """Write a gzip-compressed cpio archive to `target`, with the (name, content) pairs below /provd."""
     compressor = zlib.compressobj(wbits=31)  # gzip
     directories: set[str] = set()
     for name, content in files:
@@ -142,12 +152,12 @@ def write_archive(files: Iterable[tuple[str, bytes]], target: BinaryIO) -> None:
 
 
 def parents(path: str) -> list[str]:
-    """`a/b` and `a` for `a/b/c`."""
+    """Return the parent directories of a path, deepest first: `a/b` and `a` for `a/b/c`."""
     return [path[: match.start()] for match in re.finditer("/", path)][::-1]
 
 
 def kernel_version(kernel: bytes) -> str:
-    """`7.0.2-6-pve`. Empty: it is not a Linux kernel for PCs."""
+    """Return the version in a kernel's header, such as `7.0.2-6-pve`. Empty if it is no x86 Linux kernel."""
     at = 0x200 + int.from_bytes(kernel[KERNEL_VERSION_AT : KERNEL_VERSION_AT + 2], "little")
     words = kernel[at : at + 100].partition(b"\0")[0].split()
     return words[0].decode("ascii", "replace") if kernel[0x202:0x206] == b"HdrS" and words else ""

@@ -49,24 +49,30 @@ PASSING = (408, 429, 500, 502, 503, 504)
 
 @frozen(kw_only=True)
 class Source:
+    """A file to download and import, with its expected checksum."""
+
     url: str
     sha256: str
     name: str | None
-    """Of the image. None: the default."""
+    """The name of the new image. None selects the default name."""
     make_default: bool
     by: str
 
     @property
     def file_name(self) -> str:
+        """The last segment of the URL's path, safe to show, or `download` if there is none."""
         return one_line(unquote(urlsplit(self.url).path.rpartition("/")[2]), 100) or "download"
 
 
 class _Interrupted(Exception):
-    """Another attempt may succeed."""
+    """A download failed in such a way that another attempt may succeed."""
 
 
 def parse_url(text: str) -> str:
-    """An HTTP URL, which may have a query. The error does not show it, because it may contain a password."""
+    """Return `text` if it is an HTTP or HTTPS URL, which may have a query. Raises `Invalid` otherwise.
+
+    The error does not show the URL, because it may contain a password.
+    """
     try:
         parts = urlsplit(str(URL(text)))
         web_url(f"{parts.scheme}://{parts.netloc}")
@@ -76,13 +82,16 @@ def parse_url(text: str) -> str:
 
 
 def shown(url: str) -> str:
-    """Without the query, which may contain a token."""
+    """Return the URL for messages: shortened, and without fragment and query, which may contain a token."""
     return one_line(re.split("[?#]", url)[0], 200)
 
 
 @asynccontextmanager
 async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterator[Response]:
-    """GET from byte `start` on. Follows redirects, but not from HTTPS to HTTP."""
+    """Send a GET request from byte `start` on, and yield the streamed response.
+
+    Follows redirects, but not from HTTPS to HTTP. Raises `DownloadFailed` for a bad redirect.
+    """
     headers = {"Accept-Encoding": "identity"} | ({"Range": f"bytes={start}-"} if start else {})
     wanted = client.build_request("GET", url, headers=headers)
     for _ in range(MOST_REDIRECTS + 1):
@@ -105,7 +114,7 @@ async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterato
 
 @asynccontextmanager
 async def body_of(response: Response) -> AsyncIterator[AsyncIterator[bytes]]:
-    """Its pieces. The caller may stop before the end."""
+    """Yield an iterator over the raw pieces of the response body. The caller may stop before the end."""
     pieces = response.aiter_raw()
     try:
         yield pieces
@@ -117,14 +126,17 @@ async def body_of(response: Response) -> AsyncIterator[AsyncIterator[bytes]]:
 
 
 class Fetcher:
-    """The caller runs at most one download of each checksum."""
+    """Downloads files into `.fetched`. The caller runs at most one download of each checksum."""
 
     def __init__(self, images_dir: Path) -> None:
         self._images_dir = images_dir
         self._directory = images_dir / ".fetched"
 
     async def fetch(self, source: Source, progress: Progress) -> Path:
-        """The verified file. Raises `DownloadFailed`, `BadImage` for another checksum, or `Refused`."""
+        """Download a file or continue its download, verify its SHA-256, and return its path.
+
+        Raises `DownloadFailed`, `BadImage` for another checksum, or `Refused`.
+        """
         file = self._directory / source.sha256 / "data"
         resumed = await _in_thread(lambda: self._begin(source, file)) > 0
         digest = await _download(source.url, file, progress)
@@ -141,7 +153,10 @@ class Fetcher:
         return file
 
     async def stop(self, source: Source, *, keep_data: bool) -> None:
-        """Do not continue this download at the next start. Kept data is deleted after a day."""
+        """Keep this download from continuing at provd's next start. Deletes its data unless `keep_data`.
+
+        Kept data is deleted after a day.
+        """
         directory = self._directory / source.sha256
         if keep_data:
             await _in_thread(lambda: (directory / "source.json").unlink(missing_ok=True))
@@ -149,18 +164,20 @@ class Fetcher:
             await _in_thread(lambda: move_to_trash(directory, self._images_dir))
 
     async def unfinished(self) -> list[Source]:
-        """The downloads that were running when provd stopped."""
+        """Return the downloads that were running when provd stopped."""
 
         def read() -> list[Source]:
-            found = []
+            sources = []
             for file in sorted(self._directory.glob("*/source.json")):
                 with suppress(ValueError, TypeError):
-                    found.append(Source(**json.loads(file.read_bytes())))
-            return found
+                    sources.append(Source(**json.loads(file.read_bytes())))
+            return sources
 
         return await _in_thread(read)
 
     async def clean_up(self) -> None:
+        """Delete the downloads that were last written more than a day ago."""
+
         def delete_old() -> None:
             for directory in self._directory.glob("*"):
                 with suppress(FileNotFoundError):
@@ -170,7 +187,7 @@ class Fetcher:
         await _in_thread(delete_old)
 
     def _begin(self, source: Source, file: Path) -> int:
-        """The bytes that are there already."""
+        """Create the data file and save the download's source. Returns the number of bytes already there."""
         file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         file.with_name("source.json").write_text(json.dumps(asdict(source)))
         file.touch()
@@ -178,7 +195,10 @@ class Fetcher:
 
 
 async def _download(url: str, file: Path, progress: Progress) -> str:
-    """Append what is missing, in as many attempts as it takes. Returns the SHA-256 of the file."""
+    """Download what is missing of `file`, with retries, and return the SHA-256 of the whole file.
+
+    Raises `DownloadFailed` if nothing ever arrives, or if repeated attempts make no progress.
+    """
     present = await _in_thread(lambda: file.stat().st_size)
     pauses, furthest = iter(PAUSES), present
     while True:
@@ -199,11 +219,16 @@ async def _download(url: str, file: Path, progress: Progress) -> str:
 
 
 async def _append(client: AsyncClient, url: str, file: Path, progress: Progress) -> None:
+    """Make one attempt to download the rest of `file`, and save what arrives.
+
+    Raises `_Interrupted` if only a part arrived, `BadImage` above 4 GiB, and `Refused` if the disk is too
+    full.
+    """
     present = await _in_thread(lambda: file.stat().st_size)
     async with request(client, url, present) as response, body_of(response) as pieces:
         if response.status_code == 416 and present:
             return  # Nothing follows. The checksum shows whether the file is complete.
-        done, total = _extent(response, url, present)
+        done, total = _offset_and_size(response, url, present)
         if total > LARGEST_ISO:
             raise BadImage(f"{shown(url)} has {total} bytes, the limit is 4 GiB")
         await _in_thread(lambda: need_room(file.parent, total - present))
@@ -238,8 +263,12 @@ async def _append(client: AsyncClient, url: str, file: Path, progress: Progress)
             raise _Interrupted(problem or "the server sent only a part")
 
 
-def _extent(response: Response, url: str, present: int) -> tuple[int, int]:
-    """Where the body starts in the file, and the size of the file. 0: the server does not say."""
+def _offset_and_size(response: Response, url: str, present: int) -> tuple[int, int]:
+    """Return the offset in the file at which the response body starts, and the size of the whole file.
+
+    The size is 0 if the server does not say. Raises `_Interrupted` for a temporary error status, and
+    `DownloadFailed` for any other error or a wrong range.
+    """
     status = f"the server answered {response.status_code}"
     if response.status_code in PASSING:
         raise _Interrupted(status)
@@ -256,6 +285,7 @@ def _extent(response: Response, url: str, present: int) -> tuple[int, int]:
 
 
 def _digest(file: Path) -> str:
+    """Return the SHA-256 of a file in hexadecimal. Call it in a worker thread; it can be cancelled."""
     digest = sha256()
     with file.open("rb") as content:
         while piece := content.read(PIECE):
@@ -265,6 +295,7 @@ def _digest(file: Path) -> str:
 
 
 async def _in_thread(work: Callable[[], T]) -> T:
+    """Run `work` in a worker thread, and convert an `OSError` to `Refused`."""
     try:
         return await trio.to_thread.run_sync(work)
     except OSError as exc:

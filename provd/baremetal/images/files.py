@@ -46,14 +46,14 @@ SYNC_BYTES = 64 << 20
 KEPT_SECONDS = 24 * 3600.0
 """How long an interrupted import can be resumed."""
 PATIENCE_SECONDS = 0.2
-"""Tolerates other processes that only check the lock."""
+"""How long to wait for the lock of an import. It tolerates other processes that only check the lock."""
 
 IMPORT_AGAIN = "Download or import the same ISO again: on the page Images, or with `provd image`."
 
 IMPORT, TRASH = ".import-", ".trash-"
 TOOLS = "tools"
 RESERVED = frozenset({"jobs", "uploads", TOOLS})
-"""Path segments used by the API."""
+"""Names that no image may have, because they are path segments of the API."""
 NAME = re.compile(r"[0-9A-Za-z][0-9A-Za-z.+~_-]{0,63}")
 
 
@@ -67,6 +67,7 @@ class Prepared:
 
 
 def parse_name(text: str) -> str:
+    """Return `text` if it is a valid name for an image. Raises `Invalid` if it is malformed or reserved."""
     if text in RESERVED:
         raise Invalid(f"the image name {text} is reserved")
     if not NAME.fullmatch(text):
@@ -77,16 +78,20 @@ def parse_name(text: str) -> str:
 
 
 def parse_sha256(text: str) -> str:
+    """Return a SHA-256 in lower case. Raises `Invalid` unless it has 64 hexadecimal digits."""
     if not re.fullmatch(r"[0-9A-Fa-f]{64}", text):
         raise Invalid("a SHA-256 has 64 hexadecimal digits")
     return text.lower()
 
 
 class ImageFiles:
+    """The files of all images below one directory."""
+
     def __init__(self, directory: Path) -> None:
         self.directory = directory
 
     def of(self, name: str) -> Path:
+        """Return the directory of the image `name`, which need not exist. Raises `Invalid` for a bad name."""
         return self.directory / parse_name(name)
 
     # --- import ---
@@ -128,7 +133,7 @@ class ImageFiles:
             for name, content in signed_loaders(volume).items():
                 (partial / name).write_bytes(content)
             if move:
-                digest, prepared_digest = _read(file, found, tick)
+                digest, prepared_digest = _checksums(file, found, tick)
             else:
                 with target.open("r+b" if present else "w+b") as copy:
                     digest, prepared_digest = _copy(file, copy, found, tick)
@@ -181,9 +186,10 @@ class ImageFiles:
             draft.unlink(missing_ok=True)
 
     def publish(self, partial: Path, name: str) -> None:
-        """Rename the directory to its final name. The caller makes sure that no intact image has it.
+        """Rename the import directory `partial` to the final directory of the image `name`.
 
-        An existing directory without a database row is left over from a power failure and is replaced.
+        The caller makes sure that no intact image has this name. An existing directory without a database row
+        is left over from a power failure and is replaced.
         """
         final = self.of(name)
         if final.exists():
@@ -195,6 +201,7 @@ class ImageFiles:
         sync_path(self.directory)
 
     def unpublish(self, partial: Path, name: str) -> None:
+        """Undo `publish`: rename the image's directory back to the import directory `partial`."""
         os.rename(self.of(name), partial)
 
     # --- delete ---
@@ -215,14 +222,17 @@ class ImageFiles:
     # --- verify and list ---
 
     def find(self, image: Image) -> Sequence[Found]:
-        """Its kernel, initrd and ISO, without reading them. Raises `BadImage`."""
+        """Return path, size and time of the image's kernel, initrd and ISO, without reading them.
+
+        Raises `BadImage` if one is missing or empty, or the ISO is truncated.
+        """
         kernel, initrd, disc = (find(self.of(image.name) / name) for name in (KERNEL, INITRD, ISO))
         if disc.size < image.size:
             raise BadImage(f"{disc.path} is truncated")
         return kernel, initrd, disc
 
     def problem(self, image: Image) -> str:
-        """Why `find` fails, as a sentence. Empty: it does not."""
+        """Return a sentence on which file of the image is missing or truncated. Empty if none is."""
         try:
             self.find(image)
         except BadImage as exc:
@@ -247,30 +257,31 @@ class ImageFiles:
                 volume = Volume(file)
                 for path, copy in ((iso.KERNEL, KERNEL), (iso.INITRD, INITRD)):
                     entry = volume.find(path)
-                    if entry is None or not _same(volume, entry, directory / copy):
+                    if entry is None or not _has_same_content(volume, entry, directory / copy):
                         raise BadImage(f"{directory / copy} is damaged: it differs from the ISO. {again}")
         except (FileNotFoundError, NotFound) as exc:
             raise BadImage(f"{directory} is incomplete. {again}") from exc
 
     def names(self) -> set[str]:
-        """Names of the image directories."""
+        """Return the names of the image directories on disk."""
         if not self.directory.exists():
             return set()
         names = {path.name for path in self.directory.iterdir() if path.is_dir()}
         return {name for name in names - RESERVED if NAME.fullmatch(name)}
 
     def interrupted(self) -> dict[str, int]:
-        """Interrupted imports: name and copied bytes."""
-        found = {}
+        """Return the bytes copied so far by each interrupted import, by image name."""
+        copied = {}
         for path in self._hidden(IMPORT):
             # It may be finished or deleted in the meantime.
             with suppress(FileNotFoundError), locked(path) as free:
                 if free:
                     file = path / ISO
-                    found[path.name.removeprefix(IMPORT)] = file.stat().st_size if file.exists() else 0
-        return found
+                    copied[path.name.removeprefix(IMPORT)] = file.stat().st_size if file.exists() else 0
+        return copied
 
     def _hidden(self, prefix: str) -> list[Path]:
+        """Return the sorted entries of the image directory whose names start with `prefix`."""
         if not self.directory.exists():
             return []
         return [path for path in sorted(self.directory.iterdir()) if path.name.startswith(prefix)]
@@ -290,10 +301,10 @@ def move_to_trash(path: Path, images: Path) -> None:
 
 
 def _copy(source: BinaryIO, target: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
-    """Copy and patch in one pass. Returns the SHA-256 of source and target.
+    """Copy an ISO and apply its patches in one pass. Returns the SHA-256 of source and target.
 
-    Existing data in the target is compared and only rewritten if it differs. So an interrupted import
-    resumes correctly, even if a file has changed.
+    Existing data in the target is compared and only rewritten if it differs. So an interrupted import resumes
+    correctly, even if a file has changed.
     """
     original, prepared = sha256(), sha256()
     present, unsynced = os.fstat(target.fileno()).st_size, 0
@@ -315,8 +326,8 @@ def _copy(source: BinaryIO, target: BinaryIO, found: ProxmoxIso, tick: Tick) -> 
     return original.hexdigest(), prepared.hexdigest()
 
 
-def _read(source: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
-    """Like `_copy`, without writing a copy."""
+def _checksums(source: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
+    """Return the SHA-256 of an ISO as it is, and as it would be with its patches. Writes nothing."""
     original, prepared = sha256(), sha256()
     for at, piece in _pieces(source, found):
         original.update(piece[: max(0, found.size - at)])
@@ -326,7 +337,7 @@ def _read(source: BinaryIO, found: ProxmoxIso, tick: Tick) -> tuple[str, str]:
 
 
 def _pieces(source: BinaryIO, found: ProxmoxIso) -> Iterator[tuple[int, bytes]]:
-    """The source, padded with zeros to the prepared size, as (offset, bytes)."""
+    """Yield (offset, bytes) for each piece of the ISO, padded with zeros to the prepared size."""
     source.seek(0)
     for at in range(0, found.prepared_size, PIECE):
         length = min(PIECE, found.prepared_size - at)
@@ -337,12 +348,14 @@ def _pieces(source: BinaryIO, found: ProxmoxIso) -> Iterator[tuple[int, bytes]]:
 
 
 def extract(volume: Volume, entry: Entry, path: Path) -> None:
+    """Copy a file from the ISO to `path`, and force it to disk."""
     with path.open("wb") as file:
         for piece in volume.pieces(entry):
             file.write(piece)
         sync(file)
 
 
-def _same(volume: Volume, entry: Entry, path: Path) -> bool:
+def _has_same_content(volume: Volume, entry: Entry, path: Path) -> bool:
+    """Whether the file at `path` has exactly the content of `entry` on the ISO."""
     with path.open("rb") as file:
         return all(file.read(len(piece)) == piece for piece in volume.pieces(entry)) and not file.read(1)

@@ -39,5 +39,5 @@ class Progress:
 
     @property
     def seconds_left(self) -> float | None:
-        """None if there is no progress."""
+        """The estimated seconds until the copy is complete, or None if there is no progress."""
         return (self.total - self.done) / self.rate if self.rate >= 1 else None

@@ -42,16 +42,17 @@ class Served:
     file: CompositeFile
     host_id: HostId
     operation_id: OperationId | None
-    """None for tools."""
+    """The operation, or None for a tool or a sample."""
 
 
 NO_LIVE_SYSTEM = LiveSystem(b"")
 
 
 class InstallerAccess:
-    """`mode_file` builds auto-installer-mode.toml for an image and a token.
+    """Gives each operation a secret URL for its installer files, and resolves requests for them.
 
-    It must return the same content every time, because machines download the ISO in pieces.
+    `mode_file` builds auto-installer-mode.toml for an image and a token. It must return the same content
+    every time, because machines download the ISO in pieces.
     """
 
     def __init__(
@@ -75,13 +76,19 @@ class InstallerAccess:
         A restart of provd forgets them, which costs such a machine one more boot."""
 
     def base_url(self, operation: Operation) -> str:
-        """The base URL of the operation's installer files. Always the same for one operation."""
+        """Return the secret base URL of the operation's installer files.
+
+        It is always the same for one operation.
+        """
         image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
         content_id = _content_id(image) if image is not None else "none"
         return f"{self._url}/{self._token(operation.id)}-{content_id}"
 
     def boot_mode(self, image: Image | None) -> BootMode:
-        """What a rebuild with this image gets at its first boot."""
+        """Return how a rebuild with this image boots at first: live system, installer with relay, or plain.
+
+        It is plain without an image, or if machines download the installer from another server.
+        """
         if image is None or self._elsewhere:
             return BootMode.PLAIN
         directory = self._directory / image.name
@@ -90,7 +97,7 @@ class InstallerAccess:
         return BootMode.RELAY if can_start_relay(directory, self.live_system) else BootMode.PLAIN
 
     def processor(self, image: Image | None) -> Processor | None:
-        """What the installer of a rebuild with this image runs on. None: unknown."""
+        """Return the processor architecture of this image's kernel, or None if it is unknown."""
         if image is None or self._elsewhere:
             return None
         try:
@@ -100,22 +107,26 @@ class InstallerAccess:
             return None  # the check `image` reports it
 
     def boot_mode_of(self, operation: Operation) -> BootMode:
+        """Return how the operation's image boots at first: live system, installer with relay, or plain."""
         return self.boot_mode(self._fleet.store.read(lambda db: _image_of(db, operation.id)))
 
     def find_live_image(self, db: Db) -> Image | None:
-        """An image whose kernel can start the live system, the default first."""
+        """Return an image that can start the live system, preferably the default one, or None."""
         known = sorted(images.everything(db), key=lambda image: not image.is_default)
         return next(
-            (one for one in known if can_start_live(self._directory / one.name, self.live_system)), None
+            (image for image in known if can_start_live(self._directory / image.name, self.live_system)), None
         )
 
     @property
     def live_problem(self) -> str:
-        """What to do if there is no such image."""
+        """What the operator has to do if no image can start the live system."""
         return self.live_system.problem or "import an ISO of Proxmox VE"
 
     def live_task_of(self, host: Host) -> Operation | None:
-        """The operation for which the host must boot the live system now, without an installation."""
+        """Return the operation for which the host must boot the live system now, without an installation.
+
+        That is an erasure or an inspection. None if there is none.
+        """
 
         def find(db: Db) -> Operation | None:
             operation = operations.active_on(db, host.id)
@@ -124,14 +135,16 @@ class InstallerAccess:
         return self._fleet.store.read(find)
 
     def _offered_task(self, db: Db, operation: Operation) -> str:
-        """Empty: there is none."""
+        """Return the live system task that the operation offers its host now: `wipe`, `inspect`, or empty."""
         if self._fleet.withholds(operation.host_id):
             return ""
         offers = {"wipe": wipes.find(db, operation.id), "inspect": inspections.find(db, operation.id)}
-        return next((task for task, one in offers.items() if one is not None and one.is_offered(now())), "")
+        return next(
+            (task for task, offer in offers.items() if offer is not None and offer.is_offered(now())), ""
+        )
 
     def test_problem(self) -> str:
-        """Why machines cannot test their hardware before an installation. Empty: they can."""
+        """Return why machines cannot test their hardware before an installation. Empty if they can."""
         if self._elsewhere:
             return f"machines download their installer from {self._elsewhere} (proxmox.installer_url)"
         if self.live_system.problem:
@@ -142,16 +155,17 @@ class InstallerAccess:
         return ""
 
     def live_token(self, operation_id: OperationId) -> Secret:
-        """Authenticates the reports of the live system."""
+        """Return the token that authenticates the reports of the live system during this operation."""
         return self._seal.token(f"operations/{operation_id}/live-system")
 
     def find(self, token: str, name: str) -> Served | None:
-        """The requested file, or None if the token is invalid or the host must not install now.
+        """Return the requested installer file, or None if the token is invalid or it is not offered now.
 
-        Raises `BadImage` if the token is valid, but the files on disk are missing or damaged.
+        A request for the live system adds the operation to `stuck_live_systems`, and one for the ISO removes
+        it. Raises `BadImage` if the token is valid, but the files on disk are missing or damaged.
         """
         token, _, content_id = token.rpartition("-")
-        operation_id = self._proven(token)
+        operation_id = self._verify_token(token)
         if operation_id is None:
             return None
         offer = self._fleet.store.read(lambda db: self._offer(db, operation_id))
@@ -168,7 +182,10 @@ class InstallerAccess:
         return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
 
     def has_read(self, operation: Operation, authorization: str | None) -> bool:
-        """Whether this header has the token from the operation's ISO. True before PVE 9.2 (no token)."""
+        """Whether the Authorization header has the token from the operation's ISO.
+
+        Always True before PVE 9.2, whose installer sends no token, and if the operation has no image.
+        """
         image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
         if image is None or version_of(installer_of(image)) < TOKEN_SINCE:
             return True
@@ -176,7 +193,7 @@ class InstallerAccess:
         return hmac.compare_digest((authorization or "").encode(errors="replace"), expected.encode())
 
     def _offer(self, db: Db, operation_id: OperationId) -> "_Offer | None":
-        """The image that the operation installs, or None if its host must not boot the installer now."""
+        """Return host, image and task of an operation, or None if its host must not boot that image now."""
         try:
             operation = operations.get(db, operation_id)
             image_id = operations.image_of(db, operation_id)
@@ -191,10 +208,14 @@ class InstallerAccess:
             return None  # the operation, host or image was removed
 
     def _answer_token(self, operation_id: OperationId) -> Secret:
-        """The token in the ISO, as NAME:SECRET. Anyone with the ISO's URL can read it."""
+        """Return the token in the operation's ISO, as NAME:SECRET. Anyone with the ISO's URL can read it."""
         return Secret(f"provd:{self._token(operation_id)}")
 
     def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
+        """Return the operation's boot file `name`, or None if there is no such file.
+
+        An initrd of the installer includes the relay, unless the boot mode is plain.
+        """
         # Not cached: three stat calls take 0.1 ms.
         files = self._files(offer)
         if name == LIVE:
@@ -204,6 +225,7 @@ class InstallerAccess:
         return files.get(name)
 
     def _files(self, offer: "_Offer") -> Mapping[str, CompositeFile]:
+        """Return kernel, initrd, ISO and merged initrd by name, with the operation's token in the ISO."""
         image = offer.image
         try:
             mode_file = self._mode_file(image, self._answer_token(offer.operation.id))
@@ -212,6 +234,10 @@ class InstallerAccess:
         return installer_files(self._directory / image.name, image.mode_offset, mode_file)
 
     def _live_file(self, offer: "_Offer", iso: CompositeFile) -> CompositeFile | None:
+        """Return `live.img` with the settings for the operation's task: wipe, inspect, test or install.
+
+        None if the image cannot start the live system.
+        """
         directory = self._directory / offer.image.name
         if not can_start_live(directory, self.live_system):
             return None
@@ -232,7 +258,7 @@ class InstallerAccess:
         return live_file(directory, self.live_system, settings)
 
     def _variables(self, offer: "_Offer") -> dict[str, object]:
-        """What the relay and all tasks need."""
+        """Return the shell variables that the relay and all live tasks need: MAC, report URL and token."""
         return {
             "mac": offer.host.mac,
             "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
@@ -240,11 +266,11 @@ class InstallerAccess:
         }
 
     def _token(self, operation_id: OperationId) -> str:
-        """The operation's number and a secret derived from it."""
+        """Return the token for the operation's URLs: its number and a secret derived from it."""
         return f"{operation_id}-{self._seal.token(f'operations/{operation_id}/image').reveal()}"
 
-    def _proven(self, token: str) -> OperationId | None:
-        """The operation of a valid token, or None. Does not query the database."""
+    def _verify_token(self, token: str) -> OperationId | None:
+        """Return the id of the operation that a token is valid for, or None. Does not query the database."""
         digits = token.partition("-")[0]
         if not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):
             return None
@@ -255,6 +281,8 @@ class InstallerAccess:
 
 @frozen
 class _Offer:
+    """An image that a host may boot now, and the operation that it is for."""
+
     operation: Operation
     host: Host
     image: Image
@@ -263,7 +291,7 @@ class _Offer:
 
 
 def _image_of(db: Db, operation_id: OperationId) -> Image | None:
-    """The image that was selected for the operation. None if it was removed."""
+    """Return the image that was selected for the operation, or None if there is none or it was removed."""
     image_id = operations.image_of(db, operation_id)
     with suppress(NotFound):
         return images.get(db, image_id) if image_id is not None else None
@@ -271,4 +299,5 @@ def _image_of(db: Db, operation_id: OperationId) -> Image | None:
 
 
 def _content_id(image: Image) -> str:
+    """Return the id of an image's content in URLs: the first 16 digits of the prepared ISO's SHA-256."""
     return image.prepared_sha256[:16]

@@ -25,11 +25,11 @@ KERNEL, INITRD, ISO = "vmlinuz", "initrd.img", "proxmox.iso"
 MERGED = "installer.img"
 
 LARGEST_ISO = 0xFFFF_FFFF
-"""Bytes. The size of a file in an initrd has 8 hexadecimal digits (cpio(5))."""
+"""The largest ISO in bytes. The size of a file in an initrd has 8 hexadecimal digits (cpio(5))."""
 
 
 def installer_files(directory: Path, mode_offset: int, mode_file: bytes) -> Mapping[str, CompositeFile]:
-    """The four files by name, built from the three in `directory` without reading them.
+    """Return kernel, initrd, ISO and merged initrd by name, without reading the files in `directory`.
 
     `mode_file` replaces the ISO's bytes at `mode_offset`. Raises `BadImage`.
     """
@@ -69,22 +69,29 @@ class Found:
 
     @property
     def whole(self) -> Extent:
+        """The extent that covers the whole file."""
         return Extent(self.path, 0, self.size)
 
 
 def find(path: Path) -> Found:
-    """Raises `BadImage` if it is not a regular file, or empty."""
+    """Return size and modification time of a file.
+
+    Raises `BadImage` if it is missing, empty or not regular.
+    """
     try:
-        seen = os.stat(path)
+        status = os.stat(path)
     except OSError as exc:
         raise BadImage(f"cannot read {path}: {(exc.strerror or str(exc)).lower()}") from exc
-    if not stat.S_ISREG(seen.st_mode) or not seen.st_size:
+    if not stat.S_ISREG(status.st_mode) or not status.st_size:
         raise BadImage(f"{path} is empty or not a file. Import the image again")
-    return Found(path, seen.st_size, seen.st_mtime_ns)
+    return Found(path, status.st_size, status.st_mtime_ns)
 
 
 def etag(name: str, *sources: Found | bytes) -> str:
-    """Changes whenever a source may have changed. Uses size and time, because an ISO is too large to hash."""
+    """Return an HTTP ETag that changes whenever a source may have changed.
+
+    For a file it uses size and time, because an ISO is too large to hash.
+    """
     digest = blake2b(name.encode(), digest_size=16)
     for source in sources:
         known = f" {source.size} {source.changed}".encode() if isinstance(source, Found) else source

@@ -21,8 +21,12 @@ MODE_FILE_SIZE = 2048
 
 LABEL = "proxmox-ais"
 LABEL_SINCE = (8, 3)
-"""Written by Proxmox' tools since 8.2.7, but rejected by the installer of PVE 8.2."""
+"""The first release that gets `partition_label`.
+
+Proxmox' tools write it since 8.2.7, but the installer of PVE 8.2 rejects it.
+"""
 TOKEN_SINCE = (9, 2)
+"""The first release whose installer supports a token."""
 
 
 def build_mode_file(
@@ -55,7 +59,7 @@ def build_mode_file(
 
 
 def version_of(release: str) -> tuple[int, int]:
-    """(9, 2) for "9.2-1". Raises `Invalid`."""
+    """Return major and minor version of a release: (9, 2) for "9.2-1". Raises `Invalid`."""
     match = re.match(r"([0-9]{1,3})\.([0-9]{1,3})(?![0-9])", release, re.ASCII)
     if match is None:
         raise Invalid(f"invalid release {release[:40]!r}, expected a form like 9.2-1")
@@ -63,9 +67,10 @@ def version_of(release: str) -> tuple[int, int]:
 
 
 def installer_of(image: Image) -> str:
-    """The release of Proxmox VE that has the installer of `image`: `9.2`."""
+    """Return the release of Proxmox VE that has the same installer as `image`, such as `9.2`."""
     return wording.release(installer_release(image.product, version_of(image.release)))
 
 
 def _is_plain(text: str) -> bool:
+    """Whether the text is not empty and has only printable ASCII without spaces."""
     return bool(text) and all("!" <= character <= "~" for character in text)

@@ -28,14 +28,15 @@ MODE_FILE, MODE_FILE_IDENTIFIER = "auto-installer-mode.toml", b"AUTO_INSTALLER_M
 PLACEHOLDER = b"# provd lays its own content over this when it serves the image.\n".ljust(
     MODE_FILE_SIZE, b"\n"
 )
-"""Has no mode, so an installer that reads it by mistake stops.
+"""The content of the mode file in a prepared ISO. It has no mode, so an installer that reads it by mistake
+stops.
 
 Imported images contain it, so it must never change.
 """
 
 LARGEST_INFO = 4096
 LARGEST_BOOT_FILE = 1 << 30
-"""Kernel and initrd must fit into memory."""
+"""The largest kernel or initrd in bytes. They must fit into memory."""
 
 INFO_LINE = re.compile(r"""([A-Z]+)=['"]?([^'"]*)['"]?\s*""")
 WORD = re.compile(r"[0-9A-Za-z][0-9A-Za-z.+~_-]{0,39}")
@@ -51,7 +52,7 @@ class ProxmoxIso:
     product: str
     """One of `Product`."""
     release: str
-    """"9.2-1"."""
+    """The release, such as `9.2-1`."""
     size: int
     """Size of the original file in bytes."""
     kernel: Entry
@@ -98,7 +99,10 @@ def inspect(file: BinaryIO) -> ProxmoxIso:
 
 
 def mode_file_offset(file: BinaryIO) -> int:
-    """The offset of the placeholder in a prepared image, found by its path. Raises `BadImage`."""
+    """Return the offset of the mode file's placeholder in a prepared ISO, found by its path.
+
+    Raises `BadImage` if it is not there.
+    """
     volume = Volume(file)
     entry = volume.find(MODE_FILE)
     if entry is None or volume.read(entry, MODE_FILE_SIZE) != PLACEHOLDER:
@@ -119,6 +123,10 @@ def patched(start: int, piece: bytes, patches: Sequence[Patch]) -> bytes:
 
 
 def _boot_file(volume: Volume, path: str) -> Entry:
+    """Return the ISO's entry for a kernel or initrd.
+
+    Raises `BadImage` if it is missing, unusable or truncated.
+    """
     entry = volume.find(path)
     if entry is None or entry.is_directory or entry.in_pieces or not 0 < entry.size <= LARGEST_BOOT_FILE:
         raise BadImage(f"{path} in the image is not bootable")
@@ -128,6 +136,7 @@ def _boot_file(volume: Volume, path: str) -> Entry:
 
 
 def _read_info(volume: Volume) -> Mapping[str, str]:
+    """Return the variables in the ISO's /.cd-info, such as PRODUCT and RELEASE. Raises `BadImage`."""
     entry = volume.find(INFO)
     if entry is None or entry.is_directory:
         raise BadImage("this ISO image is not from Proxmox")

@@ -23,7 +23,7 @@ SECTOR = 2048
 FIRST_DESCRIPTOR = 16
 MOST_DESCRIPTORS = 64
 LARGEST_DIRECTORY = 1 << 20
-"""Bytes: 8000 entries. /boot and / of an installer have about 40."""
+"""The largest directory in bytes: 8000 entries. /boot and / of an installer have about 40."""
 MOST_CONTINUATIONS = 4096
 """Limit for continuation areas of names. Also ends loops."""
 PIECE = 1 << 20
@@ -44,7 +44,7 @@ class Entry:
     size: int
     is_directory: bool
     in_pieces: bool
-    """Part of a file larger than 4 GiB."""
+    """Whether it is part of a file larger than 4 GiB."""
     record: bytes
     """The raw directory record."""
 
@@ -82,19 +82,19 @@ class Volume:
     # --- reading ---
 
     def find(self, path: str) -> Entry | None:
-        """The file or directory at an absolute path; symbolic links are not followed."""
+        """Return the file or directory at an absolute path, or None. Symbolic links are not followed."""
         here = self._root
         for name in path.strip("/").split("/"):
             if not here.is_directory:
                 return None
-            found = [entry for entry in self._entries(here) if entry.name == name]
-            if not found:
+            matches = [entry for entry in self._entries(here) if entry.name == name]
+            if not matches:
                 return None
-            here = found[0]
+            here = matches[0]
         return here
 
     def listing(self, path: str) -> Sequence[Entry]:
-        """The content of a directory. Empty if there is none."""
+        """Return the entries of the directory at `path`. Empty if there is no such directory."""
         directory = self.find(path)
         return self._entries(directory) if directory is not None and directory.is_directory else ()
 
@@ -105,7 +105,7 @@ class Volume:
         return b"".join(self.pieces(entry))
 
     def pieces(self, entry: Entry) -> Iterator[bytes]:
-        """The content of a file in pieces of up to 1 MiB."""
+        """Yield the content of a file in pieces of up to 1 MiB."""
         if entry.in_pieces:
             raise BadImage(f"{entry.name} in the image is larger than 4 GiB")
         for start in range(0, entry.size, PIECE):
@@ -114,7 +114,7 @@ class Volume:
     # --- adding ---
 
     def plan_file(self, name: str, identifier: bytes, content: bytes) -> tuple[Sequence[Patch], int]:
-        """The patches that add a file to the root directory, and the offset of its content.
+        """Return the patches that add a file to the root directory, and the offset of its content.
 
         The content starts at a sector boundary. An existing file with this name is replaced. `identifier` is
         the name for readers without Rock Ridge. Applying the patches twice has no further effect.
@@ -132,11 +132,11 @@ class Volume:
         length = struct.pack("<I", size) + struct.pack(">I", size)
 
         def moved(record: bytes) -> bytes:
-            """The record with the new position of the root directory."""
+            """Return the directory record with the new position and size of the root directory."""
             return record[:2] + place + length + record[18:]
 
         directory = _pack(
-            [moved(each) if _identifier(each) in (ITSELF, PARENT) else each for each in records]
+            [moved(record) if _identifier(record) in (ITSELF, PARENT) else record for record in records]
         )
         # xorriso 1.5 cannot read a directory at the end of an image whose size is a multiple of 32 sectors.
         end = directory_at + size + SECTOR
@@ -154,7 +154,10 @@ class Volume:
         return patches, content_at
 
     def _path_table_patches(self, place: bytes) -> Iterator[Patch]:
-        """The first record of each path table is the root's (ECMA-119 §9.4)."""
+        """Yield the patches that point each path table to the new root directory at `place`.
+
+        The first record of each path table is the root's (ECMA-119 §9.4).
+        """
         for at, order, where in (
             (140, "<I", place[:4]),
             (144, "<I", place[:4]),
@@ -167,7 +170,7 @@ class Volume:
                 yield Patch(sector * SECTOR + 2, where)
 
     def _parent_patches(self, entries: Sequence[Entry], where: bytes) -> Iterator[Patch]:
-        """ ".." in each directory of the root."""
+        """Yield the patches that point ".." in each subdirectory of the root to the new root directory."""
         for entry in entries:
             if not entry.is_directory or _identifier(entry.record) in (ITSELF, PARENT):
                 continue
@@ -180,6 +183,7 @@ class Volume:
     # --- the format ---
 
     def _primary_descriptor(self) -> tuple[int, bytes]:
+        """Return offset and content of the primary volume descriptor. Raises `BadImage` if there is none."""
         for number in range(FIRST_DESCRIPTOR, FIRST_DESCRIPTOR + MOST_DESCRIPTORS):
             at = number * SECTOR
             if at + SECTOR > self.file_size:
@@ -192,7 +196,10 @@ class Volume:
         raise BadImage("this is not an ISO image")
 
     def _rock_ridge_skip(self) -> int:
-        """Bytes to skip before each system use area (SUSP §5.3)."""
+        """Return the number of bytes to skip before each system use area (SUSP §5.3).
+
+        Raises `BadImage` if the image has no Rock Ridge names.
+        """
         first = next(self._records(self._root), b"")
         at = first.find(b"SP\x07\x01\xbe\xef", 34)
         if at < 0 or len(first) < at + 7:
@@ -200,11 +207,13 @@ class Volume:
         return first[at + 6]
 
     def _entries(self, directory: Entry) -> Sequence[Entry]:
+        """Return the parsed entries of a directory, which are cached."""
         if directory.offset not in self._listings:
             self._listings[directory.offset] = [self._entry(record) for record in self._records(directory)]
         return self._listings[directory.offset]
 
     def _records(self, directory: Entry) -> Iterator[bytes]:
+        """Yield the raw records of a directory. Raises `BadImage` if it is damaged or too large."""
         if directory.size > LARGEST_DIRECTORY:
             raise BadImage(f"the directory {directory.name or '/'} in the image has {directory.size} bytes")
         for start in range(0, directory.size, SECTOR):
@@ -218,6 +227,7 @@ class Volume:
                 at += length
 
     def _entry(self, record: bytes) -> Entry:
+        """Parse a raw directory record."""
         (sector,) = struct.unpack_from("<I", record, 2)
         (size,) = struct.unpack_from("<I", record, 10)
         # An extended attribute record may precede the content.
@@ -232,6 +242,7 @@ class Volume:
         )
 
     def _name(self, record: bytes) -> str:
+        """Return the Rock Ridge name of a directory record, or else its ISO name. Empty for "." and ".."."""
         identifier = _identifier(record)
         if identifier in (ITSELF, PARENT):
             return ""
@@ -244,7 +255,7 @@ class Volume:
         return name.decode(errors="replace")
 
     def _system_use(self, area: bytes) -> Iterator[tuple[bytes, bytes]]:
-        """The entries of a system use area and its continuations, as (signature, data)."""
+        """Yield (signature, data) for each entry of a system use area and of its continuations."""
         while True:
             more: tuple[int, int, int] | None = None
             while len(area) >= 4 and 4 <= area[2] <= len(area):
@@ -262,6 +273,7 @@ class Volume:
             area = self._read(more[0] * SECTOR + more[1], more[2])
 
     def _read(self, offset: int, size: int) -> bytes:
+        """Read exactly `size` bytes at `offset` of the image. Raises `BadImage` if it ends before that."""
         self._file.seek(offset)
         data = self._file.read(size)
         if len(data) != size:
@@ -270,16 +282,21 @@ class Volume:
 
 
 def _identifier(record: bytes) -> bytes:
+    """Return the raw ISO 9660 file identifier in a directory record."""
     return record[33 : 33 + record[32]]
 
 
 def _sort_key(record: bytes) -> tuple[bool, bytes]:
-    """Sort by padded name, with "." and ".." first (ECMA-119 §9.3)."""
+    """Return the key that sorts directory records by padded name, with "." and ".." first (ECMA-119 §9.3)."""
     identifier = _identifier(record)
     return identifier not in (ITSELF, PARENT), identifier.ljust(64)
 
 
 def _file_record(name: str, identifier: bytes, sector: int, size: int, recorded: bytes) -> bytes:
+    """Build the directory record of a read-only file, with `name` as its Rock Ridge name.
+
+    `identifier` is its ISO name, `sector` the start of its content, and `recorded` the raw timestamp.
+    """
     both = (
         struct.pack("<I", sector)
         + struct.pack(">I", sector)
@@ -299,12 +316,13 @@ def _pack(records: Sequence[bytes]) -> bytes:
     """Pack records into whole sectors; no record crosses a sector boundary."""
     packed = bytearray()
     for record in records:
-        room = -len(packed) % SECTOR
-        if len(record) > room:
-            packed += bytes(room)
+        free = -len(packed) % SECTOR
+        if len(record) > free:
+            packed += bytes(free)
         packed += record
     return bytes(packed.ljust(_aligned(len(packed)), b"\0"))
 
 
 def _aligned(size: int) -> int:
+    """Round `size` up to a multiple of the sector size."""
     return size + -size % SECTOR

@@ -37,6 +37,7 @@ log = logging.getLogger("provd.images")
 KEPT = 20
 """Finished jobs to keep in the list."""
 MOST = 16
+"""The most jobs that may run at the same time."""
 CLEAN_UP = BackgroundJob(
     name="images",
     done="cleaned up its image directory",
@@ -44,6 +45,7 @@ CLEAN_UP = BackgroundJob(
     overdue_after=timedelta(days=2),
 )
 WRITE_DOWN_SECONDS = 20.0
+"""The time limit for reporting the end of a job and cleaning up after it."""
 
 
 Afterwards = Callable[[Exception | None], Awaitable[None]]
@@ -65,6 +67,8 @@ class JobState(StrEnum):
 
 @define(eq=False, kw_only=True)
 class Job:
+    """A download, import or check of an image, running or finished."""
+
     id: int
     kind: JobKind
     subject: str
@@ -94,21 +98,25 @@ class ImageJobs:
         self._fetcher = Fetcher(library.directory)
         self._nursery = nursery
         self._downloads: dict[str, Job] = {}
-        """By SHA-256."""
+        """The jobs that download a file, by its SHA-256."""
         self._jobs: dict[int, Job] = {}
         self._ids = count(1)
 
     def everything(self) -> Sequence[Job]:
-        """Newest first."""
+        """Return the running and the recently finished jobs, newest first."""
         return tuple(self._jobs.values())[::-1]
 
     def get(self, job_id: int) -> Job:
+        """Return the job with this id. Raises `NotFound`."""
         if job_id not in self._jobs:
             raise NotFound(f"job {job_id} not found. Jobs are not kept after a restart of provd")
         return self._jobs[job_id]
 
     def start_import(self, path: Path, *, by: str, sha256: str | None = None, name: str | None = None) -> Job:
-        """Import a file on this machine. Raises `Invalid`."""
+        """Start a job that imports an ISO or tool from an absolute path on provd's machine.
+
+        Raises `Invalid`.
+        """
         if not path.is_absolute():
             raise Invalid("the path must be absolute", "path")
         if sha256:
@@ -124,7 +132,10 @@ class ImageJobs:
         return self._start(JobKind.IMPORT, path.name, by, work, nothing)
 
     def start_download(self, source: Source) -> Job:
-        """Download and import a file, unless provd has it. If a job already does, returns that one."""
+        """Start a job that downloads and imports a file, unless the library has it already.
+
+        If a job is already downloading the same file, returns that job.
+        """
         self._downloads = {key: job for key, job in self._downloads.items() if not job.over.is_set()}
         if source.sha256 in self._downloads:
             return self._downloads[source.sha256]
@@ -154,7 +165,7 @@ class ImageJobs:
         return job
 
     def start_verify(self, name: str, by: str) -> Job:
-        """Raises `NotFound`."""
+        """Start a job that verifies the files of the image `name`. Raises `NotFound`."""
         self.library.named(name)
 
         async def work(progress: Progress) -> Image:
@@ -163,14 +174,17 @@ class ImageJobs:
         return self._start(JobKind.VERIFY, name, by, work, nothing)
 
     async def append(self, upload: Upload, offset: int, data: bytes) -> Upload:
-        """Like `Uploads.append`. The last chunk starts the import."""
+        """Write a chunk of an upload, like `Uploads.append`. The last chunk starts the import."""
         await self.uploads.append(upload, offset, data)
         if upload.complete and upload.job_id is None:
             self._start_upload(upload)
         return upload
 
     def import_upload(self, upload: Upload, name: str | None) -> Job:
-        """Retry a failed import, optionally with another name. Raises `Conflict`."""
+        """Start a job that retries the import of a complete upload, optionally with another name.
+
+        Raises `Conflict` if the file is still being uploaded or imported.
+        """
         job = self._jobs.get(upload.job_id or 0)
         if not upload.complete or (job is not None and job.state is JobState.RUNNING):
             raise Conflict(f"{upload.file_name} is still being uploaded or imported")
@@ -194,6 +208,7 @@ class ImageJobs:
         await job.over.wait()
 
     def resume(self, downloads: Sequence[Source] = ()) -> None:
+        """Import the complete uploads and continue `downloads`, after a restart of provd."""
         for upload in self.uploads.everything():
             if upload.complete:
                 self._start_upload(upload)
@@ -204,6 +219,8 @@ class ImageJobs:
     # --- inside ---
 
     def _start_upload(self, upload: Upload) -> Job:
+        """Start a job that imports a complete upload, and deletes it unless the user can fix a failure."""
+
         async def work(progress: Progress) -> Image | Tool:
             return await self.library.import_file(
                 self.uploads.file(upload),
@@ -232,13 +249,17 @@ class ImageJobs:
         work: Callable[[Progress], Awaitable[Image | Tool]],
         afterwards: Afterwards,
     ) -> Job:
+        """Create a job and run `work`, then `afterwards`, in the background. Drops old finished jobs.
+
+        Raises `Conflict` if too many jobs are running.
+        """
         running = [job for job in self._jobs.values() if job.state is JobState.RUNNING]
         if len(running) >= MOST:
             raise Conflict(
                 f"{MOST} downloads, imports and checks are already running. Wait until one finishes"
             )
-        over = [job for job in self._jobs.values() if job.state is not JobState.RUNNING]
-        for old in over[: max(0, len(over) - KEPT)]:
+        finished = [job for job in self._jobs.values() if job.state is not JobState.RUNNING]
+        for old in finished[: max(0, len(finished) - KEPT)]:
             del self._jobs[old.id]
         job = Job(id=next(self._ids), kind=kind, subject=subject, started_by=by, started_at=now())
         self._jobs[job.id] = job
@@ -251,6 +272,7 @@ class ImageJobs:
         work: Callable[[Progress], Awaitable[Image | Tool]],
         afterwards: Afterwards,
     ) -> None:
+        """Run a job's work, log a failure or cancellation, call `afterwards`, and record the outcome."""
         state, detail = JobState.CANCELLED, "provd stopped"
         error: Exception | None = None
         try:
@@ -293,7 +315,7 @@ class ImageJobs:
 
 
 async def nothing(_: Exception | None) -> None:
-    pass
+    """Do nothing: the `afterwards` callback of a job that needs no clean-up."""
 
 
 @asynccontextmanager
@@ -321,6 +343,7 @@ async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJo
 
 
 async def _add_drivers(library: ImageLibrary) -> None:
+    """Create the live system's drivers for images that lack them. A failure is only logged."""
     try:
         await library.add_missing_drivers()
     except ProvdError as exc:
@@ -328,5 +351,6 @@ async def _add_drivers(library: ImageLibrary) -> None:
 
 
 async def _clean_up(library: ImageLibrary, fetcher: Fetcher) -> None:
+    """Delete the trash, and imports and downloads that were not resumed within a day."""
     await library.clean_up()
     await fetcher.clean_up()

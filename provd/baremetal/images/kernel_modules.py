@@ -8,6 +8,8 @@ from attrs import frozen
 
 @frozen(kw_only=True)
 class Module:
+    """A kernel module with the modules and firmware files that it needs."""
+
     path: str
     depends: Sequence[str]
     soft_depends: Sequence[str]
@@ -16,6 +18,8 @@ class Module:
 
 
 def parse_module(path: str, content: bytes) -> Module:
+    """Read the dependencies and firmware files of a kernel module from the modinfo strings in its binary."""
+
     def values(key: bytes) -> list[str]:
         return [value.decode() for value in re.findall(key + rb"=([ -~]+)\0", content)]
 
@@ -29,15 +33,19 @@ def parse_module(path: str, content: bytes) -> Module:
 
 
 def with_dependencies(wanted: Iterable[Module], available: Iterable[Module]) -> list[Module]:
-    """Dependencies that are not available are built into the kernel, or optional."""
-    left = {_name(module.path): module for module in available}
-    names, found = [module.path for module in wanted], []
+    """Return the wanted modules with all their direct and indirect dependencies, including soft ones.
+
+    Dependencies that are not available are skipped: they are built into the kernel, or optional.
+    """
+    remaining = {_name(module.path): module for module in available}
+    names, needed = [module.path for module in wanted], []
     while names:
-        if (module := left.pop(_name(names.pop()), None)) is not None:
-            found.append(module)
+        if (module := remaining.pop(_name(names.pop()), None)) is not None:
+            needed.append(module)
             names += [*module.depends, *module.soft_depends]
-    return found
+    return needed
 
 
 def _name(path: str) -> str:
+    """Return a module's name from its path: without directory and suffix, and with `_` for `-`."""
     return path.rpartition("/")[2].partition(".")[0].replace("-", "_")

@@ -47,35 +47,40 @@ class ImageLibrary:
         self.tools = Tools(self.directory)
         self._threads = trio.CapacityLimiter(BUSY_THREADS)
 
-    # --- looking ---
+    # --- reading ---
 
     def everything(self) -> Sequence[Image]:
+        """Return all images in the database."""
         return self.fleet.store.read(images.everything)
 
     def named(self, name: str) -> Image:
-        """Raises `NotFound`."""
+        """Return the image with this name. Raises `NotFound`."""
         return self.fleet.store.read(lambda db: images.named(db, name))
 
     def default(self) -> Image | None:
+        """Return the default image for new installations, or None."""
         return self.fleet.store.read(images.default)
 
     def intact(self, sha256: str, name: str | None) -> Image | None:
-        """An image from the ISO with this checksum that has all its files, under `name` if it is given."""
-        same = (one for one in self.everything() if one.sha256 == sha256 and name in (None, one.name))
-        return next((one for one in same if not self.files.problem(one)), None)
+        """Return an image from the ISO with this checksum that has all its files, or None.
+
+        If `name` is given, the image must have that name.
+        """
+        same = (image for image in self.everything() if image.sha256 == sha256 and name in (None, image.name))
+        return next((image for image in same if not self.files.problem(image)), None)
 
     def problems(self) -> Sequence[str]:
-        """Differences between the directory and the database, one sentence each."""
+        """Return one sentence for each missing image directory, unlisted directory and interrupted import."""
         listed = {image.name for image in self.everything()}
-        there = self.files.names()
+        on_disk = self.files.names()
         return [
             *(
                 f"{self.directory / name} is missing. Import its ISO again, or remove the image {name}"
-                for name in sorted(listed - there)
+                for name in sorted(listed - on_disk)
             ),
             *(
                 f"{self.directory / name} is not a listed image. Import it again or delete the directory"
-                for name in sorted(there - listed)
+                for name in sorted(on_disk - listed)
             ),
             *(
                 f"the import of {name} was interrupted after {size >> 20} MiB. Start it again to resume. "
@@ -114,10 +119,12 @@ class ImageLibrary:
             with open_source(source) as file:
                 found = iso.inspect(file)
             known = trio.from_thread.run_sync(self.everything)
-            alike = [one for one in known if (one.release, one.size) == (found.release, found.size)]
-            lost = (one.name for one in alike if one.product == found.product and self.files.problem(one))
+            alike = [image for image in known if (image.release, image.size) == (found.release, found.size)]
+            lost = (
+                image.name for image in alike if image.product == found.product and self.files.problem(image)
+            )
             final = parse_name(wanted or next(lost, found.name))
-            former = next((one for one in known if one.name == final), None)
+            former = next((image for image in known if image.name == final), None)
             # The name is checked before gigabytes are copied.
             if former is not None and (former not in alike or self._is_intact(former)):
                 raise Conflict(f"the image {final} already exists. Remove it first or use another name")
@@ -145,7 +152,7 @@ class ImageLibrary:
                 )
                 self.files.publish(partial, final)
                 try:
-                    return trio.from_thread.run(self._enter, new, former, make_default, by)
+                    return trio.from_thread.run(self._register, new, former, make_default, by)
                 except BaseException:
                     self.files.unpublish(partial, final)
                     raise
@@ -178,7 +185,7 @@ class ImageLibrary:
         return tool
 
     async def remove_tool(self, name: str, by: str) -> None:
-        """Raises `Conflict` if a host is set to boot it, and `NotFound`."""
+        """Delete a tool, and log who did. Raises `Conflict` if a host is set to boot it, and `NotFound`."""
         for boot in self.fleet.store.read(boot_once.everything):
             if name in (boot.program, boot.initrd) and boot.is_offered(now()):
                 host = self.fleet.host(boot.host_id)
@@ -215,7 +222,10 @@ class ImageLibrary:
         return await self.fleet.change(choose)
 
     async def remove(self, name: str, by: str) -> None:
-        """Raises `Conflict` while an operation uses the image, and `NotFound`."""
+        """Delete an image from the database and the disk.
+
+        Raises `Conflict` while an operation uses it, and `NotFound`.
+        """
 
         def forget(change: Change) -> None:
             images.remove(change.db, images.named(change.db, name).id)
@@ -225,12 +235,12 @@ class ImageLibrary:
         await self._in_thread(lambda: self.files.discard(self.files.of(name)))
 
     async def clean_up(self) -> None:
-        """Delete leftovers of removals and interrupted imports."""
+        """Delete the files that remain of removals, and of imports that were interrupted over a day ago."""
         await self._in_thread(self.files.clean_up)
         await self._in_thread(self.tools.clean_up)
 
     async def add_missing_drivers(self) -> None:
-        """For images that an older provd imported."""
+        """Create the live system's drivers for each image that lacks them, as those of an older provd do."""
         for image in self.everything():
             directory = self.files.of(image.name)
             if directory.exists() and not (directory / DRIVERS).exists():
@@ -242,7 +252,9 @@ class ImageLibrary:
 
     # --- inside ---
 
-    async def _enter(self, new: NewImage, former: Image | None, make_default: bool, by: str) -> Image:
+    async def _register(self, new: NewImage, former: Image | None, make_default: bool, by: str) -> Image:
+        """Save an imported image in the database, as a new row or in that of `former`, and log the import."""
+
         def enter(change: Change) -> None:
             image = (
                 images.set_files(change.db, former.id, new)
@@ -267,6 +279,7 @@ class ImageLibrary:
         return self.named(new.name)
 
     def _is_intact(self, image: Image) -> bool:
+        """Whether all files of the image pass the full checksum verification. Call it in a worker thread."""
         try:
             self.files.verify(image.name, image.prepared_sha256, image.mode_offset, watched(None))
         except BadImage:
@@ -274,6 +287,7 @@ class ImageLibrary:
         return True
 
     async def _in_thread(self, work: Callable[[], T]) -> T:
+        """Run `work` in one of the library's worker threads, and convert an `OSError` to `Refused`."""
         try:
             return await trio.to_thread.run_sync(work, limiter=self._threads)
         except OSError as exc:
@@ -281,7 +295,7 @@ class ImageLibrary:
 
 
 def watched(progress: Progress | None) -> Tick:
-    """Report the progress, and stop the worker thread if its task was cancelled."""
+    """Return a callback for a worker thread that updates `progress`, and raises if its task was cancelled."""
 
     def tick(done: int, total: int) -> None:
         trio.from_thread.check_cancelled()

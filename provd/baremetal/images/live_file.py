@@ -18,7 +18,10 @@ def can_start_live(directory: Path, system: LiveSystem) -> bool:
 
 
 def can_start_relay(directory: Path, system: LiveSystem) -> bool:
-    """The relay needs no drivers, only a kernel that can run its busybox."""
+    """Whether the image in `directory` has an x86 kernel, and provd has the busybox that the relay needs.
+
+    The relay sends the installer's disks and log to provd. It needs no drivers.
+    """
     try:
         with (directory / KERNEL).open("rb") as kernel:
             is_for_pcs = bool(kernel_version(kernel.read(KERNEL_HEADER)))
@@ -28,7 +31,10 @@ def can_start_relay(directory: Path, system: LiveSystem) -> bool:
 
 
 def live_file(directory: Path, system: LiveSystem, settings: bytes) -> CompositeFile:
-    """`settings` is from `settings_archive`. Raises `BadImage`."""
+    """Return `live.img`: the image's initrd and drivers, followed by the live system and its settings.
+
+    `settings` is from `settings_archive`. Raises `BadImage`.
+    """
     initrd, drivers = find(directory / INITRD), find(find_drivers(directory) or directory / DRIVERS)
     parts = (initrd.whole, cpio.padding(initrd.size), drivers.whole)
     programs = {**system.binaries, **system.tools}
@@ -36,13 +42,17 @@ def live_file(directory: Path, system: LiveSystem, settings: bytes) -> Composite
 
 
 def with_relay(initrd: CompositeFile, system: LiveSystem, settings: bytes) -> CompositeFile:
-    """An initrd of the installer that also starts the relay. Raises `BadImage`."""
+    """Return the installer's initrd extended by the relay, which reports disks and log to provd.
+
+    Raises `BadImage`.
+    """
     return _extend(initrd, system, system.binaries, settings)
 
 
 def _extend(
     initrd: CompositeFile, system: LiveSystem, programs: Mapping[str, Path], settings: bytes
 ) -> CompositeFile:
+    """Return `initrd` followed by cpio archives with the live system's scripts, `programs` and `settings`."""
     binaries = {name: find(path) for name, path in programs.items()}
     # The kernel ignores archives that are not aligned to 4 bytes (init/initramfs.c).
     parts: list[Part] = [*initrd.parts, cpio.padding(initrd.size), system.archive]

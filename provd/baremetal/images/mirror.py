@@ -17,7 +17,9 @@ from provd.domain.provisioning.products import UNSUPPORTED, Product, installer_r
 from provd.system.http_client import HTTPError, describe_failure, open_client
 
 PROXMOX = "https://enterprise.proxmox.com/iso"
-"""Needs no subscription. download.proxmox.com has the same files, but no valid certificate."""
+"""The default mirror, which needs no subscription. download.proxmox.com has the same files, but no valid
+certificate.
+"""
 
 PRODUCTS = {
     "proxmox-ve": Product.PVE,
@@ -28,7 +30,7 @@ PRODUCTS = {
 LINE = re.compile(
     r"([0-9A-Fa-f]{64})\s+\*?(?:\./)?([a-z-]+)_([0-9]{1,3}\.[0-9]{1,3}-[0-9]{1,3})(-arm64)?\.iso"
 )
-"""Test releases have another suffix, and do not match."""
+"""A line of SHA256SUMS. Test releases have another suffix, and do not match."""
 OLDEST_INSTALLER = (8, 4)
 
 LARGEST_LIST = 1 << 20
@@ -38,6 +40,8 @@ ADVICE = "Check proxmox.iso_mirror and provd's internet access, or import an ISO
 
 @frozen(kw_only=True)
 class Published:
+    """An ISO that a mirror offers."""
+
     name: str
     """Like proxmox-ve_9.2-1."""
     product: Product
@@ -48,28 +52,33 @@ class Published:
 
     @property
     def numbers(self) -> tuple[int, ...]:
+        """The numbers of its release, for sorting: (9, 2, 1) for 9.2-1."""
         return numbers_of(self.release)
 
 
 @frozen
 class Choice:
+    """The ISO that was selected, and why."""
+
     iso: Published
     reason: str
 
 
 def parse_release(text: str) -> str:
+    """Return `text` if it is a release like 9, 9.2 or 9.2-1. Raises `Invalid` otherwise."""
     if not re.fullmatch(r"[0-9]{1,3}(\.[0-9]{1,3}(-[0-9]{1,3})?)?", text):
         raise Invalid(f"invalid release {text[:40]!r}. Use a form like 9, 9.2 or 9.2-1")
     return text
 
 
 def numbers_of(release: str) -> tuple[int, ...]:
+    """Return the numbers in a release: (9, 2, 1) for 9.2-1."""
     return tuple(map(int, re.findall("[0-9]+", release)))
 
 
 def parse_sums(text: str, mirror: str) -> list[Published]:
-    """The ISOs that provd can install, newest first."""
-    found = []
+    """Parse a mirror's SHA256SUMS, and return the ISOs that provd can install, newest first."""
+    isos = []
     for line in text.splitlines():
         if (match := LINE.fullmatch(line.strip())) is None or match[2] not in PRODUCTS:
             continue
@@ -78,7 +87,7 @@ def parse_sums(text: str, mirror: str) -> list[Published]:
         installer = installer_release(product, version_of(release))
         if installer != UNSUPPORTED and installer >= OLDEST_INSTALLER:
             url = f"{mirror}/{name}.iso"
-            found.append(
+            isos.append(
                 Published(
                     name=name,
                     product=product,
@@ -88,11 +97,14 @@ def parse_sums(text: str, mirror: str) -> list[Published]:
                     url=url,
                 )
             )
-    return sorted(found, key=lambda iso: (iso.numbers, iso.processor is Processor.AMD64), reverse=True)
+    return sorted(isos, key=lambda iso: (iso.numbers, iso.processor is Processor.AMD64), reverse=True)
 
 
 async def read_mirror(mirror: str) -> list[Published]:
-    """Raises `DownloadFailed`."""
+    """Download a mirror's SHA256SUMS, and return the ISOs that provd can install, newest first.
+
+    Raises `DownloadFailed`, also if there are none.
+    """
     url, content = f"{mirror}/SHA256SUMS", bytearray()
     try:
         with trio.fail_after(LIST_SECONDS):
@@ -107,9 +119,9 @@ async def read_mirror(mirror: str) -> list[Published]:
         raise DownloadFailed(f"{url} did not answer within {LIST_SECONDS:.0f} s", advice=[ADVICE]) from exc
     except HTTPError as exc:
         raise DownloadFailed(f"cannot read {url}: {describe_failure(exc)}", advice=[ADVICE]) from exc
-    if not (found := parse_sums(content.decode("utf-8-sig", errors="replace"), mirror)):
+    if not (isos := parse_sums(content.decode("utf-8-sig", errors="replace"), mirror)):
         raise DownloadFailed(f"{url} lists no ISO that provd can install", advice=[ADVICE])
-    return found
+    return isos
 
 
 def choose(
@@ -121,12 +133,13 @@ def choose(
     cluster: str | None = None,
     processors: Collection[Processor] = (),
 ) -> Choice:
-    """The newest ISO of `release`, or else the closest one to the cluster's. Raises `NotFound`.
+    """Select the newest ISO of `release`, else the one closest to the cluster's release, else the newest.
 
-    `processors` are those that its members have reported. If they agree, that is the default for `processor`.
+    `cluster` is the cluster's release, and `processors` are those that its nodes have reported. If they
+    agree, that is the default for `processor`. Raises `NotFound`.
     """
-    theirs = set(processors if product is Product.PVE else ())
-    processor = processor or (next(iter(theirs)) if len(theirs) == 1 else Processor.AMD64)
+    reported = set(processors if product is Product.PVE else ())
+    processor = processor or (next(iter(reported)) if len(reported) == 1 else Processor.AMD64)
     offered = [iso for iso in published if iso.product is product and iso.processor is processor]
 
     def newest(prefix: tuple[int, ...]) -> Published | None:
@@ -144,9 +157,9 @@ def choose(
     if cluster is None or product is not Product.PVE:
         return Choice(offered[0], "the newest release")
     if iso := newest(numbers_of(cluster)[:2]):
-        if theirs == {processor}:
+        if reported == {processor}:
             return Choice(iso, f"matches the cluster's {cluster}")
-        doubt = f"it runs on {' and '.join(sorted(theirs))}" if theirs else "its processor is unknown"
+        doubt = f"it runs on {' and '.join(sorted(reported))}" if reported else "its processor is unknown"
         return Choice(iso, f"for {processor}; the cluster has {cluster}, but {doubt}")
     # A cluster should not mix major releases (pvecm(1)).
     iso = newest(numbers_of(cluster)[:1]) or offered[0]

@@ -17,7 +17,7 @@ from provd.domain.errors import BadImage
 @frozen
 class PackageFile:
     path: str
-    """Without a leading `./` or `usr/`."""
+    """The path in the package, without a leading `./` or `usr/`."""
     content: bytes
     link: str
     """The target, if it is a symbolic link."""
@@ -26,7 +26,10 @@ class PackageFile:
 def package_files(
     iso: BinaryIO, package: Entry, is_wanted: Callable[[str], object], check: Callable[[], None]
 ) -> Iterator[PackageFile]:
-    """`is_wanted` gets each path. `check` is called often, and can raise to stop. Raises `BadImage`."""
+    """Yield the files and symbolic links of a Debian package on the ISO whose path `is_wanted` accepts.
+
+    `check` is called often, and can raise to stop. Raises `BadImage`.
+    """
     try:
         archive = Piece(iso, *find_files(iso, package.offset, package.size))
         with tarfile.open(fileobj=archive, mode="r|*") as files:
@@ -41,7 +44,7 @@ def package_files(
 
 
 class Piece(RawIOBase):
-    """The bytes from `at` to `end` of a file."""
+    """A readable stream of the bytes from `at` to `end` of a file."""
 
     def __init__(self, file: BinaryIO, at: int, end: int) -> None:
         self._file, self._at, self._end = file, at, end

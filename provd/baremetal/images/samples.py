@@ -18,14 +18,16 @@ from provd.system.threads import lane
 
 NAME = "sample"
 PIECE = 64 << 10
-"""Bytes from the end of each file."""
+"""The number of bytes that a sample takes from the end of each file."""
 
 
 @frozen
 class Sample:
+    """The URL of a test download, and its expected checksum."""
+
     url: str
     sha256: str = ""
-    """Empty: any content will do."""
+    """The expected SHA-256. Empty if any content will do."""
 
 
 @frozen(eq=False)
@@ -36,7 +38,10 @@ class ImageSamples:
 
     @asynccontextmanager
     async def offer(self, image: Image, host_id: HostId) -> AsyncIterator[Sample]:
-        """Its URL works until the block ends. Raises `BadImage`."""
+        """Serve the last bytes of an image's files at a temporary URL, and yield that URL and their SHA-256.
+
+        The URL works until the block ends. Raises `BadImage`.
+        """
         found = self.files.find(image)
         parts = tuple(file.whole.cut(max(0, file.size - PIECE), file.size) for file in found)
         digest = await lane(_digest).run(lambda: _digest(parts))
@@ -50,10 +55,12 @@ class ImageSamples:
             del self._offered[token]
 
     def find(self, token: str, name: str) -> Served | None:
+        """Return the sample that is offered under this token and name, or None."""
         return self._offered.get(token) if name == NAME else None
 
 
 def _digest(parts: Sequence[Extent]) -> str:
+    """Return the SHA-256 of the concatenated extents. Raises `BadImage` if a file cannot be read."""
     digest = sha256()
     for part in parts:
         try:

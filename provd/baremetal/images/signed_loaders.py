@@ -26,22 +26,27 @@ SOURCES: Mapping[str, tuple[str, str]] = {
 
 LARGEST_PACKAGE = 16 << 20
 NODE_HEADER = 60
-"""Of an archive in the format of `ar`: the name in 16 bytes, the size in 10 bytes at 48 (deb(5))."""
+"""The size of a member's header in an `ar` archive: the name in 16 bytes, the size in 10 bytes at 48
+(deb(5)).
+"""
 
 
 def signed_loaders(volume: Volume) -> dict[str, bytes]:
-    """The content of `SHIM` and `GRUB`, or nothing if the ISO does not have both."""
-    found = {}
+    """Extract signed shim and GRUB from the ISO's packages, by file name. Empty unless the ISO has both."""
+    loaders = {}
     for name, (package, path) in SOURCES.items():
         for entry in volume.listing(PACKAGES):
             if entry.name.startswith(package):
                 with suppress(BadImage, ValueError, KeyError, OSError, EOFError, LZMAError, tarfile.TarError):
-                    found[name] = read_package(volume.read(entry, LARGEST_PACKAGE), path)
-    return found if len(found) == len(SOURCES) else {}
+                    loaders[name] = read_package(volume.read(entry, LARGEST_PACKAGE), path)
+    return loaders if len(loaders) == len(SOURCES) else {}
 
 
 def read_package(package: bytes, path: str) -> bytes:
-    """A file in a Debian package. Raises `KeyError` if it has none, and others if the package is damaged."""
+    """Return the content of the file at `path` in a Debian package.
+
+    Raises `KeyError` if there is no such file, and other errors if the package is damaged.
+    """
     start, end = find_files(BytesIO(package), 0, len(package))
     with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
         file = files.extractfile(path)
@@ -49,9 +54,9 @@ def read_package(package: bytes, path: str) -> bytes:
 
 
 def find_files(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
-    """Start and end of the archive with the files, in the Debian package of `size` bytes at `start` (deb(5)).
+    """Return the offsets of start and end of `data.tar` in the Debian package of `size` bytes at `start`.
 
-    Raises `tarfile.ReadError`.
+    That archive has the package's files (deb(5)). Raises `tarfile.ReadError` if there is none.
     """
     at, end = start + len(b"!<arch>\n"), start + size
     while at < end:

@@ -23,16 +23,22 @@ PREFIX = "tool"
 
 @frozen(eq=False)
 class ToolAccess:
+    """Gives each one-time boot of a tool a secret URL, and resolves requests for its files."""
+
     image_url: str
     tools: Tools
     store: Store
     seal: Seal
 
     def base_url(self, boot: BootOnce) -> str:
+        """Return the secret URL below which a host downloads the program and initrd of this one-time boot."""
         return f"{self.image_url}/{self._token(boot)}"
 
     def find(self, token: str, name: str) -> Served | None:
-        """The program or initrd, or None if the token is invalid. Raises `BadImage` if it is missing."""
+        """Return the program or initrd of a one-time boot, or None if the token is invalid or has expired.
+
+        `name` is `program` or `initrd`. Raises `BadImage` if the file is missing.
+        """
         prefix, _, rest = token.partition("-")
         digits = rest.partition("-")[0]
         if prefix != PREFIX or not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):
@@ -50,6 +56,7 @@ class ToolAccess:
         return Served(name=name, file=whole, host_id=boot.host_id, operation_id=None)
 
     def _token(self, boot: BootOnce) -> str:
+        """Return the URL token of a one-time boot: the host's id and a secret derived from its time."""
         secret = self.seal.token(f"hosts/{boot.host_id}/boot-once/{timestamp(boot.set_at)}").reveal()
         # An HTTP cache selects the content by the last 16 digits (deploy/examples/image-cache.conf).
         return f"{PREFIX}-{boot.host_id}-{secret[:16]}-{secret[16:]}"
@@ -64,6 +71,7 @@ class ServedFiles:
     samples: ImageSamples
 
     def find(self, token: str, name: str) -> Served | None:
+        """Return the sample, tool or installer file that the token gives access to, or None."""
         return (
             self.samples.find(token, name)
             or self.tool_access.find(token, name)

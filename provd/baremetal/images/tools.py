@@ -23,7 +23,7 @@ from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.system.files import sync_path
 
 HEAD_BYTES = 4096
-"""Enough to recognize a file."""
+"""The number of bytes that is enough to recognize a file."""
 
 INITRD_SIGNATURES = (
     b"070701",  # cpio
@@ -58,14 +58,14 @@ class Tools:
         self.directory = images_dir / TOOLS
 
     def everything(self) -> list[Tool]:
-        """By name."""
+        """Return all tools in the directory, sorted by name."""
         if not self.directory.exists():
             return []
-        found = map(_read, sorted(self.directory.iterdir()))
-        return [tool for tool in found if tool is not None]
+        tools = map(_read, sorted(self.directory.iterdir()))
+        return [tool for tool in tools if tool is not None]
 
     def get(self, name: str, kind: ToolKind) -> Tool:
-        """Raises `NotFound` and `Invalid`."""
+        """Return the tool with this name. Raises `NotFound`, or `Invalid` if it is of another kind."""
         tool = _read(self.path(name))
         if tool is None:
             raise NotFound(
@@ -76,7 +76,7 @@ class Tools:
         return tool
 
     def path(self, name: str) -> Path:
-        """Raises `NotFound` for names that no tool can have."""
+        """Return the path of the tool `name`, which need not exist. Raises `NotFound` for an invalid name."""
         if NAME.fullmatch(name) is None:
             raise NotFound(f"there is no tool {name[:64]!r}")
         return self.directory / name
@@ -112,7 +112,7 @@ class Tools:
         return tool
 
     def remove(self, name: str) -> None:
-        """Raises `NotFound`."""
+        """Delete the file of a tool. Raises `NotFound`."""
         try:
             self.path(name).unlink()
         except FileNotFoundError as exc:
@@ -127,19 +127,23 @@ class Tools:
 
 
 def identify(head: bytes) -> ToolKind | None:
-    """The kind of a file from its first `HEAD_BYTES`. None: neither a program nor an initrd."""
+    """Return the kind of a file from its first `HEAD_BYTES`, or None if it is neither program nor initrd."""
     if head[0x202:0x206] == b"HdrS" or _is_efi_program(head):  # Linux x86 boot protocol
         return ToolKind.PROGRAM
     return ToolKind.INITRD if head.startswith(INITRD_SIGNATURES) else None
 
 
 def identify_file(path: Path) -> ToolKind | None:
-    """Raises `NotFound` and `Refused`."""
+    """Return whether a file is a bootable program or an initrd, as its kind, or None if it is neither.
+
+    Raises `NotFound` and `Refused` if it cannot be read.
+    """
     with open_source(path) as file:
         return identify(file.read(HEAD_BYTES))
 
 
 def _is_efi_program(head: bytes) -> bool:
+    """Whether a file that begins with `head` has the MZ and PE signatures of an EFI program."""
     if not head.startswith(b"MZ") or len(head) < 0x40:
         return False
     (offset,) = struct.unpack_from("<I", head, 0x3C)
@@ -147,13 +151,13 @@ def _is_efi_program(head: bytes) -> bool:
 
 
 def _read(path: Path) -> Tool | None:
-    """None if it is not a tool, or not readable."""
+    """Return the description of the tool at `path`, or None if it is not a tool, or not readable."""
     try:
         with path.open("rb") as file:
-            about, kind = os.fstat(file.fileno()), identify(file.read(HEAD_BYTES))
+            status, kind = os.fstat(file.fileno()), identify(file.read(HEAD_BYTES))
     except OSError:
         return None
     if kind is None or NAME.fullmatch(path.name) is None:
         return None
-    added_at = datetime.fromtimestamp(about.st_mtime, UTC)
-    return Tool(name=path.name, kind=kind, size=about.st_size, added_at=added_at)
+    added_at = datetime.fromtimestamp(status.st_mtime, UTC)
+    return Tool(name=path.name, kind=kind, size=status.st_size, added_at=added_at)

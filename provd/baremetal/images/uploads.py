@@ -32,6 +32,7 @@ LARGEST_CHUNK = 1 << 20
 of 8 MiB were not measurably faster."""
 SYNC_BYTES = 16 << 20
 MOST = 8
+"""The most uploads that may exist at the same time."""
 KEPT_SECONDS = 24 * 3600.0
 
 SIGNATURE_AT, SIGNATURE = 16 * 2048 + 1, b"CD001"
@@ -47,6 +48,8 @@ class WrongOffset(Conflict):
 
 @define(eq=False, kw_only=True)
 class Upload:
+    """A file that is being uploaded, or waits for its import. `offset` is the number of bytes received."""
+
     id: str
     file_name: str
     size: int
@@ -64,7 +67,7 @@ class Upload:
 
 
 class Uploads:
-    """Call `load` once before anything else."""
+    """All uploads, in memory and on disk. Call `load` once before anything else."""
 
     def __init__(self, images_dir: Path) -> None:
         self._images_dir = images_dir
@@ -76,18 +79,22 @@ class Uploads:
         return tuple(self._known.values())
 
     def get(self, upload_id: str) -> Upload:
+        """Return the upload with this id. Raises `NotFound`."""
         if upload_id not in self._known:
             raise NotFound("upload not found. It was cancelled, or expired after a day without data")
         return self._known[upload_id]
 
     def file(self, upload: Upload) -> Path:
-        """The path of the ISO of a complete upload."""
+        """Return the path of the file of a complete upload."""
         return self._directory / upload.id / "iso"
 
     async def create(
         self, file_name: str, size: int, *, sha256: str | None, image_name: str | None, by: str
     ) -> Upload:
-        """Raises `Invalid`, or `Refused` if there are too many uploads or not enough free space."""
+        """Begin a new, empty upload of `size` bytes.
+
+        Raises `Invalid`, or `Refused` if there are too many uploads or not enough free space.
+        """
         if not 0 < size <= LARGEST_ISO:
             raise Invalid("the size must be between 1 byte and 4 GiB", "size")
         if len(self._known) >= MOST:
@@ -101,7 +108,7 @@ class Uploads:
             image_name=parse_name(image_name) if image_name else None,
             by=by,
         )
-        await self._in_thread(lambda: self._make(upload))
+        await self._in_thread(lambda: self._create_directory(upload))
         self._known[upload.id] = upload
         return upload
 
@@ -136,10 +143,11 @@ class Uploads:
 
     async def load(self) -> None:
         """Load the uploads from disk and delete expired ones."""
-        found = await self._in_thread(self._load)
-        self._known.update((upload.id, upload) for upload in found)
+        uploads = await self._in_thread(self._load)
+        self._known.update((upload.id, upload) for upload in uploads)
 
     async def _in_thread(self, work: Callable[[], T]) -> T:
+        """Run `work` in a worker thread, and convert an `OSError` to `Refused`."""
         try:
             return await trio.to_thread.run_sync(work, limiter=self._threads)
         except OSError as exc:
@@ -147,7 +155,11 @@ class Uploads:
 
     # --- in worker threads ---
 
-    def _make(self, upload: Upload) -> None:
+    def _create_directory(self, upload: Upload) -> None:
+        """Create the directory of a new upload, with an empty data file and its metadata.
+
+        First deletes expired directories of unknown uploads, and checks the free space.
+        """
         self._directory.mkdir(mode=0o700, parents=True, exist_ok=True)
         for path in self._directory.iterdir():
             if path.name not in self._known and age(path) > KEPT_SECONDS:
@@ -172,6 +184,7 @@ class Uploads:
         sync_path(directory)
 
     def _write(self, upload: Upload, offset: int, data: bytes) -> None:
+        """Write a chunk at `offset`, and sync regularly. After the last chunk, rename the file to `iso`."""
         directory = self._directory / upload.id
         with (directory / "data").open("r+b") as file:
             # Not appended: a failed attempt may have left partial data.
@@ -186,28 +199,32 @@ class Uploads:
             sync_path(directory)
 
     def _load(self) -> list[Upload]:
+        """Return the uploads on disk, and delete those that are expired or invalid."""
         if not self._directory.exists():
             return []
-        found = []
+        uploads = []
         for directory in sorted(self._directory.iterdir()):
             upload = None if age(directory) > KEPT_SECONDS else _read(directory)
             if upload is None:
                 move_to_trash(directory, self._images_dir)
             else:
-                found.append(upload)
-        return found
+                uploads.append(upload)
+        return uploads
 
 
 def _read(directory: Path) -> Upload | None:
-    """Read an upload from disk. None if it is invalid or incomplete."""
+    """Read an upload from its directory, or return None if its files are invalid or missing.
+
+    The data of an unfinished upload is truncated to the last synced offset.
+    """
     try:
-        about = json.loads((directory / "upload.json").read_bytes())
+        metadata = json.loads((directory / "upload.json").read_bytes())
         if (directory / "iso").exists():
             offset = (directory / "iso").stat().st_size
         else:
             # After a power failure, data since the last sync may be lost although the file size is kept.
             offset = (directory / "data").stat().st_size // SYNC_BYTES * SYNC_BYTES
             os.truncate(directory / "data", offset)
-        return Upload(id=directory.name, offset=offset, **about)
+        return Upload(id=directory.name, offset=offset, **metadata)
     except (OSError, ValueError, TypeError):
         return None

@@ -25,7 +25,7 @@ OLDEST_RELEASE = (8, 4)
 """The first release that supports kebab-case keys. The old spelling is deprecated."""
 
 ASSUMED_RELEASE = (9, 2)
-"""Used if the release of the installer is unknown."""
+"""The release that is assumed if that of the installer is unknown."""
 
 Table = dict[str, object]
 
@@ -41,7 +41,9 @@ def build_answer(
     fingerprint: str = "",
     disks: DiskSelection | None = None,
 ) -> str:
-    """Build the TOML text. Raises `CannotInstall` if the plan does not fit the machine or its installer.
+    """Build the TOML text of an answer file.
+
+    Raises `CannotInstall` if the plan does not fit the machine or its installer.
 
     `boot_mac` is the registered MAC of the host, `fingerprint` that of provd's HTTPS certificate. The text
     contains the hash of the root password. Without `disks`, it is for a machine that provd has not seen.
@@ -71,7 +73,7 @@ def build_answer(
 
 
 def management_mac(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Mac:
-    """The MAC of the management NIC. Raises `CannotInstall` if the machine does not have it.
+    """Return the MAC of the management NIC. Raises `CannotInstall` if the machine does not have it.
 
     With DHCP the installer ignores this choice and uses the NIC with the default route. The installation
     report has the actual one.
@@ -80,6 +82,10 @@ def management_mac(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Mac
 
 
 def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Link:
+    """Return the NIC that the plan names, or the one with `boot_mac` if it names none.
+
+    Raises `CannotInstall` if the machine does not have it.
+    """
     wanted = plan.management_nic or str(boot_mac)
     for link in machine.links:
         if link.name == plan.management_nic or (plan.management_nic is None and link.mac == boot_mac):
@@ -89,6 +95,7 @@ def _management_link(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> L
 
 
 def _global(plan: InstallPlan) -> Table:
+    """Return the answer file's table `global`: FQDN, locale, mail address and root's credentials."""
     table: Table = {
         "fqdn": plan.fqdn,
         "country": plan.country,
@@ -104,6 +111,7 @@ def _global(plan: InstallPlan) -> Table:
 
 
 def _network(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Table:
+    """Return the answer file's table `network`: a static address on the management NIC, or DHCP."""
     link = _management_link(plan, machine, boot_mac)
     if plan.address is not None:
         return {
@@ -119,6 +127,7 @@ def _network(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Table:
 
 
 def _disk_setup(plan: InstallPlan, disks: DiskSelection) -> Table:
+    """Return the answer file's table `disk-setup`: the file system, its options, and the disks to erase."""
     table: Table = {"filesystem": plan.filesystem, **disk_selector(disks)}
     options = {"raid": plan.raid, **(asdict(plan.disk_options) if plan.disk_options else {})}
     if given := {key.replace("_", "-"): value for key, value in options.items() if value is not None}:
@@ -127,7 +136,11 @@ def _disk_setup(plan: InstallPlan, disks: DiskSelection) -> Table:
 
 
 def _webhook(release: tuple[int, int], url: str, token: Secret) -> Table:
-    """Uses `auth-token` if supported, because the installer shows the URL on its console."""
+    """Return the answer file's table for the post-installation webhook, with its URL and token.
+
+    The token goes into `auth-token` if the release supports it, because the installer shows the URL on its
+    console.
+    """
     if release >= TOKEN_SINCE:
         return {"url": url, "auth-token": token.reveal()}
     return {"url": f"{url}?token={token.reveal()}"}

@@ -36,7 +36,7 @@ def preview_answer(
     public_url: str,
     fingerprint: str = "",
 ) -> AnswerPreview:
-    """Build and validate the answer file for `release` of the product."""
+    """Build and validate a host's answer file for `release`, and return it with secrets masked."""
     api, machine = f"{public_url}/api/hosts/{host.id}", machine_of(host, plan, hardware, release)
 
     def built(plan: InstallPlan) -> str:
@@ -59,7 +59,10 @@ def preview_answer(
 
 
 def disks_of(plan: InstallPlan, hardware: Hardware | None) -> DiskSelection:
-    """The disks from the last hardware report. Placeholders stand for those that an inspection selects."""
+    """Return the disks that the plan selects in the last hardware report, for a preview.
+
+    Placeholders stand for disks that only an inspection can select.
+    """
     selection = DiskSelection.shown(plan.disks, hardware.disks if hardware is not None else None)
     try:
         disk_selector(selection)
@@ -71,7 +74,10 @@ def disks_of(plan: InstallPlan, hardware: Hardware | None) -> DiskSelection:
 def machine_of(
     host: Host, plan: InstallPlan, hardware: Hardware | None, release: tuple[int, int]
 ) -> SystemInfo:
-    """The machine from its last hardware report, or a made-up one that fits the plan."""
+    """Return the system information for a preview, with the NICs of the last hardware report.
+
+    If that lacks the management NIC, a made-up NIC that fits the plan takes their place.
+    """
     links = hardware.links if hardware is not None and is_reported(host, plan, hardware) else ()
     return SystemInfo(
         release=release,

@@ -37,6 +37,8 @@ _FQDN = re.compile(rf"(?!\d+\.)(?=.{{1,253}}$){_LABEL}(\.{_LABEL})+", re.ASCII)
 
 
 def canonical(parse_text: Callable[[str], str]) -> Callable[[str], str]:
+    """Return a validator that raises `Invalid` unless `parse_text` accepts a text and leaves it unchanged."""
+
     def check(text: str) -> str:
         if parse_text(text) != text:
             raise Invalid("is not in its canonical spelling")
@@ -46,6 +48,8 @@ def canonical(parse_text: Callable[[str], str]) -> Callable[[str], str]:
 
 
 def one_of(*words: str) -> Callable[[str], str]:
+    """Return a validator that raises `Invalid` unless a text is one of `words`."""
+
     def check(text: str) -> str:
         if text not in words:
             raise Invalid(f"must be one of {', '.join(words)}")
@@ -55,32 +59,41 @@ def one_of(*words: str) -> Callable[[str], str]:
 
 
 def full_name(text: str) -> str:
+    """Return `text` if it is a fully qualified domain name. Raises `Invalid` otherwise."""
     if not _FQDN.fullmatch(text):
         raise Invalid("must be a full name of at least two labels, the first not of digits alone")
     return text
 
 
 def address_with_length(text: str) -> IPInterface:
+    """Parse an IP address with its prefix length. Raises `Invalid` if the length is missing."""
     if not re.fullmatch("[0-9A-Fa-f.:]+/[0-9]{1,3}", text):
         raise Invalid("must be an IP address with its prefix length, like 192.0.2.21/24")
     return ip_interface(text)
 
 
 def web_url(text: str) -> str:
+    """Return `text` if it is an HTTP or HTTPS URL. Raises `Invalid` otherwise."""
     if not re.fullmatch(r"https?://(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+)(:[0-9]{1,5})?(/[!-~]*)?", text):
         raise Invalid("must be an http or https URL")
     return text
 
 
 def whole_path(text: str) -> str:
-    """The installer compares only the end of a path: for it, `da` is /dev/sda."""
+    """Return `text` if it starts with /dev/. Raises `Invalid` otherwise.
+
+    The installer compares only the end of a path: for it, `da` is /dev/sda.
+    """
     if not text.startswith("/dev/"):
         raise Invalid("must be a whole path, like /dev/sda")
     return text
 
 
 def one_property(properties: Mapping[str, str]) -> Mapping[str, str]:
-    """The installer takes the first device that matches any of the properties."""
+    """Return a NIC filter if it has exactly one udev property, without wildcards. Raises `Invalid` otherwise.
+
+    The installer takes the first device that matches any of the properties.
+    """
     if len(properties) != 1:
         raise Invalid("must be a single property")
     [(name, value)] = properties.items()
@@ -92,7 +105,10 @@ def one_property(properties: Mapping[str, str]) -> Mapping[str, str]:
 
 
 def one_property_each(properties: Mapping[str, str]) -> Mapping[str, str]:
-    """Each property selects one disk. Wildcards may only surround its serial number or link."""
+    """Return a disk filter if each of its udev properties identifies one disk. Raises `Invalid` otherwise.
+
+    Wildcards may only surround a disk's serial number or link.
+    """
     for name, value in properties.items():
         if name not in PROPERTIES:
             raise Invalid(f"must identify each disk by one of {', '.join(PROPERTIES)}")
@@ -124,6 +140,7 @@ class Network:
     filter: Annotated[Mapping[str, str], one_property] | None = None
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield (key, reason) for static settings that do not fit `source`, and a gateway off the subnet."""
         static = self.source == "from-answer"
         for key in STATIC_KEYS:
             if (getattr(self, key) is not None) != static:
@@ -153,6 +170,7 @@ class DiskSetup:
     btrfs: BtrfsTable | None = None
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield (key, reason) for each conflict between disks, file system, options and RAID level."""
         if bool(self.disks) == bool(self.filter):
             yield (), "must have either disk-list or filter"
         if len(set(self.disks)) < len(self.disks):
@@ -192,7 +210,10 @@ class FirstBoot:
 
 @frozen(kw_only=True)
 class Answer:
-    """The installer requires three of these tables. provd needs all: without the others it learns nothing."""
+    """A complete answer file.
+
+    The installer requires three of these tables. provd needs all: without the others it learns nothing.
+    """
 
     general: Annotated[Global, override(rename="global")]
     network: Network
@@ -202,7 +223,10 @@ class Answer:
 
 
 def validation_errors(text: str, release: Release) -> tuple[str, ...]:
-    """What is wrong with an answer for the installer of `release`, without quoting secrets. () if valid."""
+    """Return what is wrong with an answer file for the installer of `release`. Empty if it is valid.
+
+    The messages quote no secrets.
+    """
     try:
         answer = parse(Answer, tomllib.loads(text), PARSER)
     except InputErrors as exc:

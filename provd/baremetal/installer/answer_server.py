@@ -16,11 +16,11 @@ class AnswerServer:
 
 
 def answer_server(config: Config) -> AnswerServer:
-    """With HTTPS only if provd certainly serves `server.public_url` itself.
+    """Return the URL at which the installer reaches provd, with the certificate's fingerprint for HTTPS.
 
-    A reverse proxy has another certificate, and the installer tries only once. Its HTTP client does not
-    support HTTPS with IPv6 addresses. Decided for each request, because the LAN's address may appear after
-    the start of provd.
+    It switches to HTTPS only if provd certainly serves `server.public_url` itself. A reverse proxy has
+    another certificate, and the installer tries only once. Its HTTP client does not support HTTPS with IPv6
+    addresses. Decided for each request, because the LAN's address may appear after the start of provd.
     """
     url = config.server.public_url
     public = urlsplit(url)

@@ -16,25 +16,33 @@ from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskSelection
 
 PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION", "ID_WWN")
-"""Those with the serial number come first: the WWN of an NVMe drive can change with the kernel."""
+"""The udev properties that can identify a disk.
+
+Those with the serial number come first: the WWN of an NVMe drive can change with the kernel.
+"""
 
 _UNCHANGED = re.compile(r"[A-Za-z0-9#+.:=@_-]+")
 """Characters that udev does not replace, and that are not special in a pattern."""
 
 _COMPLETE_LINK = re.compile(r"((-0x|-eui\.|-3)([0-9a-f]{16}){1,2}|(_0x|-)[0-9a-f]{8}|-[0-9]+:[0-9]+)$")
-"""Ends with a number of fixed length, or a USB drive's LUN. In DEVLINKS, no pattern can mark a link's end."""
+"""Matches a link that ends with a number of fixed length, or a USB drive's LUN. In DEVLINKS, no pattern can
+mark a link's end.
+"""
 
 Patterns = Mapping[str, str]
 
 
 def disk_selector(selection: DiskSelection) -> dict[str, object]:
-    """The key `filter` or `disk-list` with its value. Raises `UnclearDisk`."""
+    """Return the answer file's key that selects the disks to erase: preferably `filter`, else `disk-list`.
+
+    Raises `UnclearDisk` if neither can select exactly these disks.
+    """
     if selection.question:
         raise UnclearDisk(selection.question)
     if pending := selection.pending:
         raise UnclearDisk(f"the live system has not erased {pending[0].described} yet. Restart the machine")
-    if found := serial_filter(selection):
-        return {"filter": found}
+    if patterns := serial_filter(selection):
+        return {"filter": patterns}
     if selection.current:
         return {"disk-list": [disk.device for disk in selection.erased]}
     if selection.expects_list:
@@ -51,25 +59,31 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
 
 
 def serial_filter(selection: DiskSelection) -> Patterns:
-    """A filter for exactly the selected disks. It is empty if there is none."""
+    """Return a udev filter that matches exactly the selected disks. Empty if there is no such filter."""
     if selection.chosen:
         known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
-        return _combined([[{key: one[key]} for key in PROPERTIES if key in one] for one in known])
+        return _combined(
+            [[{key: patterns[key]} for key in PROPERTIES if key in patterns] for patterns in known]
+        )
     return _combined([_filters_of_name(name) for name in selection.names])
 
 
 def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:
-    """One of the filters of each disk, such that no property is used twice."""
+    """Choose one filter from each disk's options so that no udev property repeats, and merge them.
+
+    Empty if that is impossible.
+    """
     if len(options) > len(PROPERTIES):
         return {}
     for filters in product(*options):
-        combined = {key: pattern for one in filters for key, pattern in one.items()}
+        combined = {key: pattern for patterns in filters for key, pattern in patterns.items()}
         if len(combined) == sum(map(len, filters)):
             return combined
     return {}
 
 
 def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
+    """Return a pattern for each udev property that matches `disk` and no other disk of `among`."""
     if not disk.as_in_udev:
         return {}
     others = [other for other in among if other != disk]
@@ -77,7 +91,10 @@ def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
     if _UNCHANGED.fullmatch(serial := disk.serial_number) and is_unique(serial, disk, among):
         if disk.serial:
             patterns["ID_SERIAL_SHORT"] = serial
-        texts = (" ".join((one.model, one.serial, one.serial_id, one.wwn, *one.links)) for one in others)
+        texts = (
+            " ".join((other.model, other.serial, other.serial_id, other.wwn, *other.links))
+            for other in others
+        )
         if len(serial) >= 6 and not any(serial in text for text in texts):
             patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
         # For NVMe drives, only newer releases of udev append the number of the namespace.
@@ -89,14 +106,18 @@ def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
         if (
             _UNCHANGED.fullmatch(wwn)
             and is_unique(wwn, disk, among)
-            and all(wwn != one.wwn for one in others)
+            and all(wwn != other.wwn for other in others)
         ):
             patterns[key] = wwn
     return patterns
 
 
 def _filters_of_name(name: str) -> list[Patterns]:
-    """For a disk that provd has never seen. Its serial number can be the beginning of another one."""
+    """Return the alternative udev filters for a disk known only by its serial number or /dev/disk/by-id link.
+
+    provd has never seen this disk, so its serial number can be the beginning of another one. Empty for any
+    other kind of name.
+    """
     if form_of(name) is Form.SERIAL:
         return [{"ID_SERIAL_SHORT": name}, {"ID_SERIAL": f"*_{name}", "DEVLINKS": f"*_{name}_1*"}]
     if form_of(name) is not Form.LINK:

@@ -1,4 +1,4 @@
-"""The script for the first boot of a new system, and the restart that it may request.
+"""The script for the first boot of a new system, and the reboot that it may request.
 
 The installer downloads the script before it erases a disk. It stays on the host, readable only by root. Each
 placeholder in the template is replaced by one quoted shell word.
@@ -23,13 +23,12 @@ from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused
 
 RESTART_SECONDS = 2.0
-"""Seconds until the host is checked again after the restart command, because it still answers for a
-moment."""
+"""Seconds until the host is checked again after the reboot command, because it still answers for a moment."""
 
 TEMPLATE = files("provd.baremetal.installer").joinpath("first-boot.sh").read_text("utf-8")
 _PLACEHOLDER = re.compile(r"@([A-Z_]+)@")
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/-]+=*")
-"""RFC 6750 §2.1. Contains no special characters of curl's config syntax."""
+"""A bearer token (RFC 6750 §2.1). It contains no special characters of curl's config syntax."""
 
 
 def build_first_boot_script(
@@ -44,10 +43,11 @@ def build_first_boot_script(
     ssh_port: int = 22,
     network: FirstNetwork | None = None,
 ) -> bytes:
-    """Build the POSIX shell script. It must be smaller than 1 MiB: the installer truncates it.
+    """Build the POSIX shell script that a new system runs at its first boot to report to provd.
 
-    The host accepts the public key until `key_expires` (with time zone). `network_entries` are the numbers
-    of the UEFI boot entries that become first again. Raises `Invalid`.
+    It must be smaller than 1 MiB: the installer truncates it. The host accepts the public key until
+    `key_expires` (with time zone). `network_entries` are the numbers of the UEFI boot entries that become
+    first again. Raises `Invalid`.
     """
     if _TOKEN.fullmatch(token.reveal()) is None:
         raise Invalid("the machine token is not a valid bearer token", "token")
@@ -78,13 +78,16 @@ def build_first_boot_script(
 
 
 def by_hand_command(*, gpu: bool, ssh_port: int) -> str:
-    """The part of the script that a system needs which the owner has installed."""
+    """Return the command that runs the part of the first-boot script that a manual installation needs."""
     values = {"GPU": "yes" if gpu else "no", "SSH_PORT": str(ssh_port)}
     return shell(fill(TEMPLATE, dict.fromkeys(_PLACEHOLDER.findall(TEMPLATE), "") | values), "by-hand")
 
 
 def key_options(expires: datetime) -> str:
-    """Options that restrict the key to commands until it expires (sshd(8); UTC needs OpenSSH 9.1)."""
+    """Return the authorized_keys options that restrict a key to commands until it expires.
+
+    See sshd(8). A time in UTC needs OpenSSH 9.1.
+    """
     return f'restrict,expiry-time="{expires.astimezone(UTC):%Y%m%d%H%MZ}"'
 
 
@@ -112,12 +115,15 @@ fi
 
 
 def restart_command() -> str:
-    """The command that restarts the host if that was requested. It prints nothing once the host is up."""
+    """Return the shell command that reboots the host if its first boot or its profile has requested that.
+
+    It prints `restarting` or `booting`, and nothing once the host is up.
+    """
     return shell(_RESTART)
 
 
 async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
-    """Restart the host if its first boot or its profile needs that, and wait for the end of its boot."""
+    """Reboot the host over SSH if its first boot or its profile needs that, and wait until it has booted."""
     reported = False
     pauses = Pauses(RESTART_SECONDS)
     while True:
@@ -130,7 +136,7 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
         except (AuthRefused, HostKeyMismatch):
             raise
         except SshFailed:
-            pass  # the restart ended the connection
+            pass  # the reboot ended the connection
         if not reported and state != "booting":
             await context.report(
                 Event.HOST_RESTARTED, "restarting once, because a package or setting needs it"

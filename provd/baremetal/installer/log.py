@@ -39,35 +39,41 @@ _REFUSED = re.compile(r" 404\b")
 
 @frozen(kw_only=True)
 class InstallerLog:
+    """The progress and outcome of an installation, according to the installer's log files."""
+
     files: Mapping[str, str]
     percent: int | None
-    """None until the installer begins its work on the disks."""
+    """The progress. None until the installer begins its work on the disks."""
     step: str
     error: str
     """Why the installation failed. Empty: it has not."""
     lacks_answer: bool
-    """`error` is why the installer got no answer file.
+    """Whether `error` is why the installer got no answer file.
 
     A refusal by provd is no error. provd has logged its reason, and the machine can boot again, for example
     after an operator has selected a disk.
     """
     wrote_nothing: bool
-    """The log proves it."""
+    """Whether the log proves that the installer has not written to any disk."""
 
 
 def remove_secrets(text: str) -> str:
+    """Replace the installation config, password hashes and provd's tokens in a log with `[removed]`."""
     return _SECRET.sub("[removed]", text)
 
 
 def clean_log(report: bytes) -> str:
-    """The text of a report without secrets and control characters."""
+    """Decode an installer log, remove secrets and control characters, and limit its length."""
     text = remove_secrets(report.decode(errors="replace"))
     lines = (one_line(line.replace("\t", " "), LONGEST_LINE) for line in text.splitlines())
     return "\n".join(lines)[:LONGEST_LOG]
 
 
 def parse_log(text: str) -> InstallerLog:
-    """`text` is from `clean_log`. What it does not understand has no effect."""
+    """Split an installer log into its files, and extract progress, current step and error.
+
+    `text` is from `clean_log`. Lines that are not understood have no effect.
+    """
     start, *rest = _HEADER.split(text)
     files = {name: content.strip() for name, content in zip(rest[::2], rest[1::2], strict=True)}
     main = files.get(MAIN, "")
@@ -92,11 +98,15 @@ def parse_log(text: str) -> InstallerLog:
 
 
 def _answer_error(fetch: str) -> str:
-    """Empty while the installer still tries."""
-    last_words, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
-    return "" if not last_words or _REFUSED.search(cause) else cause or last_words
+    """Return why the installer gave up fetching its answer file, from the text of fetch_answer.log.
+
+    Empty while the installer still tries, and if provd has refused the machine.
+    """
+    final_error, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
+    return "" if not final_error or _REFUSED.search(cause) else cause or final_error
 
 
 def _first(pattern: re.Pattern[str], text: str) -> str:
-    found = pattern.search(text)
-    return one_line(" ".join(found[1].split()), LONGEST_ERROR) if found else ""
+    """Return group 1 of the first match of `pattern` as one short line. Empty if there is no match."""
+    match = pattern.search(text)
+    return one_line(" ".join(match[1].split()), LONGEST_ERROR) if match else ""

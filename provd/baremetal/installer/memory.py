@@ -8,14 +8,20 @@ ISO found" or "No space left on device".
 from provd.baremetal.images.installer_mode import version_of
 
 NEEDED_MIB = (((9, 0), 8 * 1024), ((8, 2), 6 * 1024))
-"""Newest first. Measured: 8.4-1 starts with 5.5 GiB, but not with 4; 9.2-1 with 6, but not with 5.5. With 7
-GiB, 9.x ran out of space during the installation."""
+"""The MiB needed from each release on, newest first.
+
+Measured: 8.4-1 starts with 5.5 GiB, but not with 4; 9.2-1 with 6, but not with 5.5. With 7 GiB, 9.x ran out
+of space during the installation.
+"""
 KEPT_BACK = 0.1
 """Share of the installed memory that firmware and graphics may reserve."""
 
 
 def memory_needed(release: str) -> int:
-    """Installed memory in MiB that `release` ("9.2-1") needs. Raises `Invalid`."""
+    """Return the MiB of installed memory that the installer of `release` ("9.2-1") needs.
+
+    Raises `Invalid`.
+    """
     version = version_of(release)
     return next((mib for since, mib in NEEDED_MIB if version >= since), NEEDED_MIB[-1][1])
 

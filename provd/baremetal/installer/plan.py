@@ -18,8 +18,12 @@ NO_PASSWORD = Secret("$6$provdtest$" + "." * 86)
 
 
 def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
-    """Raises `Invalid` if the combination is invalid, e.g. a mirror with one disk."""
-    old = _fitting(host.layout or Layout(), server_type, host)
+    """Build a host's installation plan from its options, server type, previous layout and the defaults.
+
+    The first of these that has a value wins. Raises `Invalid` if the combination is invalid, e.g. a mirror
+    with one disk.
+    """
+    old = _reusable_layout(host.layout or Layout(), server_type, host)
     layers = (host.options, server_type, old, config.install)
     filesystem = _first("filesystem", *layers)
     key = options_key(filesystem)
@@ -57,8 +61,11 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
     return plan
 
 
-def _fitting(old: Layout, server_type: ServerType, host: Host) -> Layout:
-    """What is left of the old layout beside the file system, RAID and disks that the operator has chosen."""
+def _reusable_layout(old: Layout, server_type: ServerType, host: Host) -> Layout:
+    """Return the part of the host's previous layout that fits the configured file system, RAID and disks.
+
+    If the layout cannot be reused, only its domain and time zone remain.
+    """
     chosen = (host.options, server_type)
     filesystem, raid = _first_or_none("filesystem", *chosen), _first_or_none("raid", *chosen)
     count = len(_first_or_none("disks", *chosen) or old.disks)
@@ -72,7 +79,10 @@ def _fitting(old: Layout, server_type: ServerType, host: Host) -> Layout:
 
 
 def plan_or_reason(config: Config, server_type: ServerType | None, host: Host) -> InstallPlan | str:
-    """The plan, or the reason why there is none. `server_type` is None if it was removed."""
+    """Return the host's installation plan, or the reason why there is none.
+
+    `server_type` is None if it was removed.
+    """
     if server_type is None:
         return f"server type {host.server_type!r} not found in server-types.yaml"
     try:
@@ -82,6 +92,10 @@ def plan_or_reason(config: Config, server_type: ServerType | None, host: Host) -
 
 
 def _first(name: str, *layers: object) -> str:
+    """Return the attribute `name` of the first layer of settings that sets it.
+
+    Raises `Invalid` if none does.
+    """
     value: str | None = _first_or_none(name, *layers)
     if value is None:
         raise Invalid(f"{name} is not set for the host, its server type or in the section install", name)
@@ -89,4 +103,5 @@ def _first(name: str, *layers: object) -> str:
 
 
 def _first_or_none(name: str, *layers: object):  # type: ignore[no-untyped-def]  # as typed as its fields
+    """Return the attribute `name` of the first layer of settings in which it is not empty, or None."""
     return next((value for layer in layers if (value := getattr(layer, name, None))), None)

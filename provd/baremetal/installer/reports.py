@@ -45,6 +45,7 @@ MOST_MEMORY_MIB = 1 << 30
 
 
 def _release(text: str) -> tuple[int, int]:
+    """Parse a release like `9.2` into (major, minor). Raises `Invalid`."""
     match = _RELEASE.fullmatch(text)
     if match is None:
         raise Invalid(f"{text[:40]!r} is not a release like 9.2")
@@ -52,16 +53,20 @@ def _release(text: str) -> tuple[int, int]:
 
 
 def _links(entries: Objects) -> tuple[Link, ...]:
-    """Only those with the MAC address of a single machine."""
+    """Return the reported NICs that have a name and a valid unicast MAC address."""
     return tuple(link for entry in entries if (link := _link(entry)) is not None)
 
 
 def _connected(entries: Objects) -> tuple[Link, ...]:
+    """Return the valid reported NICs that have a carrier."""
     return _links(tuple(entry for entry in entries if _is_true(entry.get("carrier"))))
 
 
 def _link(entry: Mapping[str, object]) -> Link | None:
-    """System information has its name as `link`, the report as `name`."""
+    """Return name and MAC of a reported NIC, or None if either is missing or invalid.
+
+    The system information has the name as `link`, the installation report as `name`.
+    """
     name, mac = entry.get("link", entry.get("name")), entry.get("mac")
     with suppress(Invalid):
         if isinstance(name, str) and isinstance(mac, str):
@@ -70,22 +75,28 @@ def _link(entry: Mapping[str, object]) -> Link | None:
 
 
 def _boot_entries(numbers: tuple[int, ...]) -> tuple[int, ...]:
+    """Return the valid (16-bit) numbers of UEFI boot entries, at most `MAX_REMEMBERED`."""
     return tuple(number for number in numbers if 0 <= number <= 0xFFFF)[:MAX_REMEMBERED]
 
 
 def _mac(text: str) -> Mac | None:
+    """Parse a MAC address, or return None if it is invalid."""
     with suppress(Invalid):
         return Mac.parse(text)
     return None
 
 
 def _management(entries: Objects) -> Link | None:
+    """Return the first valid NIC that the installer marks as the management interface, or None."""
     managed = (_link(entry) for entry in entries if entry.get("is-management") is True)
     return next(filter(None, managed), None)
 
 
 def _disks(value: object) -> tuple[Disk, ...]:
-    """Those that have a device name. The report is valid without any."""
+    """Parse the disks of an installation report, and skip those without a device name.
+
+    The report is valid without any.
+    """
     entries = value if isinstance(value, list) else []
     disks = [
         evolve(Disk.of_udev(properties), system=_is_true(entry.get("is-bootdisk")))
@@ -96,13 +107,20 @@ def _disks(value: object) -> tuple[Disk, ...]:
 
 
 def _unicast(address: IPAddress) -> IPAddress:
+    """Return `address` if it identifies one host.
+
+    Raises `Invalid` for a multicast, broadcast or unspecified address, or one with an IPv6 zone.
+    """
     if address.is_multicast or address.is_unspecified or address == _BROADCAST or "%" in str(address):
         raise Invalid(f"{address} is not the address of one host")
     return address
 
 
 def _host_keys(lines: Iterable[object]) -> tuple[str, ...]:
-    """Type and base64 of each key, without its comment. Anything else is skipped."""
+    """Return the distinct valid SSH public keys as `type base64`, without comments.
+
+    Anything else is skipped.
+    """
     keys: dict[str, None] = {}
     for line in lines:
         with suppress(Invalid):
@@ -111,20 +129,24 @@ def _host_keys(lines: Iterable[object]) -> tuple[str, ...]:
 
 
 def _keys_by_type(keys: Mapping[str, object]) -> tuple[str, ...]:
+    """Return the valid SSH host keys in a mapping from key type to key, as `type base64`."""
     return _host_keys(keys.values())
 
 
 def _keys_listed(keys: tuple[object, ...]) -> tuple[str, ...]:
-    if not (found := _host_keys(keys)):
+    """Return the valid SSH host keys in a list, as `type base64`. Raises `Invalid` if there are none."""
+    if not (valid := _host_keys(keys)):
         raise Invalid("has no SSH host keys, so provd could not verify the host over SSH")
-    return found
+    return valid
 
 
 def _is_true(value: object) -> bool:
+    """Whether `value` is the boolean True, and not only truthy."""
     return value is True
 
 
 def _memory(value: object) -> int | None:
+    """Return a reported memory size in MiB, or None unless it is a plausible integer."""
     return value if type(value) is int and 0 < value <= MOST_MEMORY_MIB else None
 
 
@@ -138,7 +160,10 @@ class Dmi:
 
 
 def _dmi(value: object) -> Dmi:
-    """Firmware without DMI data, or with other types in it, has an empty one."""
+    """Parse UUID, serial number and product name from the DMI section `system`.
+
+    Values that are missing or not text are empty.
+    """
     system = value if isinstance(value, dict) else {}
     uuid, serial, name = (
         text.strip() if isinstance(text := system.get(key), str) else "" for key in ("uuid", "serial", "name")
@@ -147,7 +172,7 @@ def _dmi(value: object) -> Dmi:
 
 
 def _serials(dmi: object) -> tuple[str, ...]:
-    """Those of system, mainboard and chassis."""
+    """Return the serial numbers of system, mainboard and chassis in the DMI data, without placeholders."""
     sections = dmi.values() if isinstance(dmi, dict) else ()
     texts = (section.get("serial") for section in sections if isinstance(section, dict))
     return real_serials(map(hardware_name, texts))
@@ -158,21 +183,23 @@ class MachineInfo:
     """What the installer and the live system say about their machine."""
 
     links: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _links]
-    """In the kernel's order. The one it booted from is not marked."""
+    """The NICs in the kernel's order. The one that the machine booted from is not marked."""
     dmi: Annotated[Dmi, override(rename="dmi.system"), _dmi] = Dmi()
     serials: Annotated[tuple[str, ...], override(rename="dmi"), _serials] = ()
 
     @property
     def model(self) -> str:
+        """The product name from the firmware, escaped and limited in length."""
         return one_line(self.dmi.product_name, MAX_NAME)
 
     @property
     def stored_links(self) -> tuple[Link, ...]:
-        """Escaped and limited in size."""
+        """The NICs as provd stores them: with escaped names, and limited in size and number."""
         return tuple(Link(one_line(link.name, MAX_NAME), link.mac) for link in self.links[:MAX_REMEMBERED])
 
     @property
     def identity(self) -> Identity:
+        """What identifies the machine: its UUID, serial numbers, model and NICs."""
         uuid = real_uuid(self.dmi.uuid) or ""
         return Identity(uuid=uuid, serials=self.serials, product=self.model, links=self.stored_links)
 
@@ -182,13 +209,13 @@ class SystemInfo(MachineInfo):
     """The body of the installer's request for an answer, since 8.2."""
 
     release: Annotated[tuple[int, int], override(rename="iso.release"), _release]
-    """Of the product, e.g. (9, 2)."""
+    """The release of the product, e.g. (9, 2)."""
     product: Annotated[str, override(rename="product.product")]
-    """Its short name: `pve`."""
+    """The short name of the product, e.g. `pve`."""
 
     @property
     def installer(self) -> tuple[int, int]:
-        """As a release of Proxmox VE."""
+        """The release of Proxmox VE that has the same installer as this product and release."""
         return installer_release(self.product, self.release)
 
     @property
@@ -202,7 +229,7 @@ class SystemInfo(MachineInfo):
 
     @property
     def hardware(self) -> Hardware:
-        """What provd stores of it, escaped and limited in size."""
+        """The hardware record that provd stores for the machine, escaped and limited in size."""
         return Hardware(
             identity=self.digest,
             product=self.model,
@@ -226,20 +253,21 @@ class LiveDisk:
     usb_serial: Annotated[str, hardware_name] = ""
     rotational: bool = True
     signatures: tuple[Annotated[str, hardware_name], ...] | None = None
-    """Type and label of each thing on it."""
+    """Type and label of each signature on the disk, such as a partition table or a file system."""
     root_pool: tuple[str, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`."""
 
     @property
     def wwn(self) -> str:
-        """As udev spells it."""
+        """The disk's World Wide Name as udev spells it: with `0x` in place of `naa.`."""
         return f"0x{self.wwid.removeprefix('naa.')}" if self.wwid.startswith("naa.") else self.wwid
 
     @property
     def disk(self) -> Disk:
-        found = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
-        if len(found) > 1:
-            found.pop(Content("partitions"), None)
+        """This report converted to provd's `Disk` model, with what the signatures tell about its contents."""
+        contents = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
+        if len(contents) > 1:
+            contents.pop(Content("partitions"), None)
         return Disk(
             device=self.device,
             model=self.model,
@@ -250,13 +278,13 @@ class LiveDisk:
             size=self.size,
             rotational=self.rotational,
             usb=self.usb,
-            contents=None if self.signatures is None else tuple(found),
+            contents=None if self.signatures is None else tuple(contents),
             root_pool=tuple(map(PoolMember.parse, self.root_pool[:32])),
         )
 
     @property
     def wiped_disk(self) -> WipedDisk:
-        """Named like udev's ID_SERIAL_SHORT and ID_WWN."""
+        """This disk as an undecided entry of an erasure, named like udev's ID_SERIAL_SHORT and ID_WWN."""
         return WipedDisk(
             names=tuple(filter(None, (self.serial, self.wwn))),
             device=self.device,
@@ -270,24 +298,33 @@ class LiveDisk:
 
 @frozen(kw_only=True)
 class LiveInfo(MachineInfo):
+    """What the live system reports about its machine, including the disks."""
+
     boot: str
-    """A random number of this start."""
+    """A random id of this boot."""
     disks: tuple[LiveDisk, ...]
     memory_mib: Annotated[int | None, _memory] = None
     connected: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _connected] = ()
-    """The network cards that have a link."""
+    """The NICs that have a link."""
     network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
     bios: bool | None = None
 
     @property
     def described(self) -> str:
-        """Without the disks. The names of network cards are left out, because the installer changes them."""
-        cards = (f"{one.mac} ({'link' if one in self.connected else 'no link'})" for one in self.links[:8])
+        """A summary of the inspected machine for the log: identity, memory and NICs, but not the disks.
+
+        NICs are listed by MAC, because the installer changes their names.
+        """
+        nics = (f"{nic.mac} ({'link' if nic in self.connected else 'no link'})" for nic in self.links[:8])
         memory = f"; {wording.size(self.memory_mib << 20)} of memory" if self.memory_mib else ""
-        return f"inspected {self.identity.described}{memory}; network cards: {', '.join(cards)}"
+        return f"inspected {self.identity.described}{memory}; network cards: {', '.join(nics)}"
 
     @property
     def wiped_disks(self) -> list[WipedDisk]:
+        """All disks as undecided entries of an erasure.
+
+        A disk without a serial number of its own gets a name that is only valid during this boot.
+        """
         return named([disk.wiped_disk for disk in self.disks], self.boot)
 
 
@@ -302,9 +339,9 @@ class InstallReport:
     host_keys: Annotated[tuple[str, ...], override(rename="ssh-public-host-keys"), _keys_by_type] = ()
     """`type base64` lines of the new system's SSH host keys."""
     management: Annotated[Link | None, override(rename="network-interfaces"), _management] = None
-    """None where the installer did not mark one (9.1 and 9.2 do not, with pinned names)."""
+    """The management NIC. None if the installer marked none (9.1 and 9.2 do not, with pinned names)."""
     disks: Annotated[tuple[Disk, ...], _disks] = ()
-    """Without their size: the installer reports the space that it was told to use."""
+    """The disks without their size: the installer reports the space that it was told to use."""
     processor: Annotated[str, override(rename="cpu-info.model"), hardware_name] = ""
     secure_boot: Annotated[bool, override(rename="boot-info.secureboot"), _is_true] = False
 
@@ -321,35 +358,42 @@ class PhoneHome:
     mac: Annotated[Mac | None, _mac] = None
     host_keys: Annotated[tuple[str, ...], _keys_listed]
     memory_mib: Annotated[int | None, _memory] = None
-    """None: the script is older than this field, or the kernel did not report it."""
+    """The machine's memory. None if the script is older than this field, or the kernel did not report it."""
     firmware: Annotated[str, hardware_name] = ""
     """Version and date of BIOS or UEFI."""
 
     def validation_errors(self) -> Iterator[tuple[KeyPath, str]]:
+        """Yield an error if the report has neither a UUID nor a MAC address."""
         if self.uuid is None and self.mac is None:
             yield ("mac",), "must be a MAC address where the firmware has no UUID"
 
     @property
     def hardware_id(self) -> str:
+        """The id of the machine: its firmware UUID, or else `mac-` and its MAC address."""
         return self.uuid or f"mac-{self.mac}"
 
 
 def parse_system_info(body: bytes) -> SystemInfo:
-    """Raises `BadDocument`."""
+    """Parse the JSON body of the installer's request for an answer file. Raises `BadDocument`."""
     return _parse(SystemInfo, body)
 
 
 def parse_live_info(body: bytes) -> LiveInfo:
-    """Raises `BadDocument`."""
+    """Parse the live system's JSON report about its machine and disks. Raises `BadDocument`."""
     return _parse(LiveInfo, body)
 
 
 def _udev_disks(devices: Mapping[str, Mapping[str, object]]) -> tuple[Disk, ...]:
+    """Return the disks among udev's devices.
+
+    Devices whose name is of no known family of disks are skipped.
+    """
     return tuple(disk for disk in map(Disk.of_udev, devices.values()) if family(disk.device))
 
 
 def _udev_macs(devices: Mapping[str, Mapping[str, object]]) -> tuple[Mac, ...]:
-    return tuple(filter(None, (_mac(str(card.get("ID_NET_NAME_MAC"))[3:]) for card in devices.values())))
+    """Return the MAC addresses of udev's NICs, from their property ID_NET_NAME_MAC."""
+    return tuple(filter(None, (_mac(str(nic.get("ID_NET_NAME_MAC"))[3:]) for nic in devices.values())))
 
 
 @frozen(kw_only=True)
@@ -359,25 +403,29 @@ class UdevInfo:
     disks: Annotated[tuple[Disk, ...], _udev_disks]
     nics: Annotated[tuple[Mac, ...], _udev_macs] = ()
     network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
-    """The relay adds them."""
+    """The numbers of the UEFI boot entries for PXE boot that lead the boot order. The relay adds them."""
 
 
 def parse_udev_info(body: bytes) -> UdevInfo:
-    """Raises `BadDocument`."""
+    """Parse the installer's run-env-udev.json, which lists disks and NICs. Raises `BadDocument`."""
     return _parse(UdevInfo, body)
 
 
 def parse_install_report(body: bytes) -> InstallReport:
-    """Raises `BadDocument`."""
+    """Parse the JSON body of the installer's post-installation webhook. Raises `BadDocument`."""
     return _parse(InstallReport, body)
 
 
 def parse_phone_home(body: bytes) -> PhoneHome:
-    """Raises `BadDocument`."""
+    """Parse the JSON that the first-boot script posts from the new system. Raises `BadDocument`."""
     return _parse(PhoneHome, body)
 
 
 def _parse(kind: type[T], body: bytes) -> T:
+    """Parse a JSON body into the class `kind`, whose fields may name nested keys as `section.key`.
+
+    Raises `BadDocument`.
+    """
     document = parse_json(body)
     if isinstance(document, dict):  # keys of the second level are called `iso.release`
         sections = [(name, section) for name, section in document.items() if isinstance(section, dict)]
@@ -390,7 +438,10 @@ def _parse(kind: type[T], body: bytes) -> T:
 
 
 def report_token(body: bytes) -> Secret:
-    """The webhook's `auth-token`, which the report repeats since PVE 9.2. Empty where there is none."""
+    """Return the token in the body of an installation report. Empty if there is none.
+
+    Since PVE 9.2, the report repeats the webhook's `auth-token`.
+    """
     with suppress(BadDocument):
         document = parse_json(body)
         if isinstance(document, dict) and isinstance(token := document.get("token"), str):

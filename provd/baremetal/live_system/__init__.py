@@ -3,14 +3,14 @@
 It needs no kernel and no drivers of its own. `live.img` is the installer's initrd, followed by archives that
 Linux unpacks over it:
 
-1. drivers for network cards and disks, from the kernel package on the ISO (`images/drivers.py`),
+1. drivers for NICs and disks, from the kernel package on the ISO (`images/drivers.py`),
 2. `guest/`, busybox, and other programs of provd's machine, below /provd (`system.py`),
 3. /provd/settings: shell variables for one operation (`settings.py`).
 
 `guest/init` is the first process. It runs `guest/tasks/TASK.sh` with /provd as root directory, when the
-network card that booted has an address, and all disks are in /dev. The exit status of the task decides what
-is next: 0 starts the Proxmox installer from /proxmox.iso, without a restart of the machine; 3 powers the
-machine off; any other restarts it.
+NIC that booted has an address, and all disks are in /dev. The exit status of the task decides what
+is next: 0 starts the Proxmox installer from /proxmox.iso, without a reboot of the machine; 3 powers the
+machine off; any other reboots it.
 
 `guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
 When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
@@ -25,4 +25,7 @@ functions for all tasks, such as:
 
 provd gets them as `POST $url/KIND` with the text as body and `$token` as bearer token. That token is in
 `live.img`, whose URL is in the boot script. So it only proves that the sender has the host's MAC address.
+
+This package holds the scripts, and builds their archives. The file that machines download is assembled in
+`baremetal/images/live_file.py`, and the reports are handled in `provisioning/callbacks`.
 """

@@ -11,6 +11,8 @@ from attrs import frozen
 
 @frozen(kw_only=True)
 class Entry:
+    """A file, directory or symbolic link in an archive."""
+
     name: str
     mode: int
     content: bytes = b""
@@ -19,29 +21,33 @@ class Entry:
 
 
 def directory(name: str) -> Entry:
+    """Return the archive entry for a directory."""
     return Entry(name=name, mode=stat.S_IFDIR | 0o755)
 
 
 def file(name: str, content: bytes, permissions: int = 0o644) -> Entry:
+    """Return the archive entry for a regular file."""
     return Entry(name=name, mode=stat.S_IFREG | permissions, content=content)
 
 
 def link(name: str, target: str) -> Entry:
+    """Return the archive entry for a symbolic link to `target`."""
     return Entry(name=name, mode=stat.S_IFLNK | 0o777, content=target.encode())
 
 
 def archive(entries: Iterable[Entry]) -> bytes:
-    """Its length is a multiple of four, so that another archive can follow."""
+    """Build a cpio archive with its trailer. Its length is a multiple of four, so that another can follow."""
     return b"".join(map(record, [*entries, Entry(name="TRAILER!!!", mode=0)]))
 
 
 def record(entry: Entry) -> bytes:
+    """Encode one entry of a cpio archive: header, content and padding."""
     content = entry.content
     return header(entry, len(content)) + content + padding(len(content))
 
 
 def header(entry: Entry, size: int) -> bytes:
-    """What precedes `size` bytes of content."""
+    """Encode the cpio header and name of an entry that is followed by `size` bytes of content."""
     name = entry.name.encode() + b"\0"
     # inode, mode, owner, group, links, time, size, device, device of a node, length of the name, checksum
     numbers = (entry.inode, entry.mode, 0, 0, entry.links, 0, size, 0, 0, 0, 0, len(name), 0)
@@ -50,4 +56,5 @@ def header(entry: Entry, size: int) -> bytes:
 
 
 def padding(length: int) -> bytes:
+    """Return the zero bytes that extend `length` to a multiple of four."""
     return bytes(-length % 4)

@@ -7,7 +7,10 @@ from provd.baremetal.live_system import cpio
 
 
 def settings_archive(variables: Mapping[str, object], files: Mapping[str, bytes]) -> bytes:
-    """Shell variables for the task, and files by their name in its root directory."""
+    """Build a cpio archive with `variables` as shell assignments in /provd/settings, and `files` in /provd.
+
+    /provd is the root directory of the live system's task.
+    """
     lines = "".join(f"{name}={shlex.quote(str(value))}\n" for name, value in variables.items())
     return cpio.archive(
         [

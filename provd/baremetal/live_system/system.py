@@ -13,7 +13,7 @@ from attrs import field, frozen
 from provd.baremetal.live_system import cpio
 
 SYSTEM_DIRECTORIES = ("/usr/local/sbin", "/usr/sbin", "/sbin")
-"""Often not in the PATH of users."""
+"""Directories to search for programs, which are often not in the PATH of users."""
 BUSYBOX = "busybox"
 GUEST = files("provd.baremetal.live_system").joinpath("guest")
 DIRECTORIES = ("bin", "dev", "etc", "lib", "proc", "sys", "tasks", "tmp")
@@ -25,13 +25,15 @@ ELF, EM_X86_64 = b"\x7fELF", 62
 """See elf(5)."""
 
 INSTALLER_INIT = 1
-"""An inode number."""
+"""The inode number in the archive that links to the installer's /init."""
 
 
 @frozen
 class LiveSystem:
+    """The scripts and programs that are added to an initrd to make it the live system."""
+
     archive: bytes
-    """Empty if a program is missing that every task needs."""
+    """The cpio archive with the scripts. Empty if a program is missing that every task needs."""
     problem: str = ""
     """What is missing, and what to do."""
     binaries: Mapping[str, Path] = field(factory=dict)
@@ -40,16 +42,20 @@ class LiveSystem:
     """The same for programs that only some tasks need, with their libraries."""
 
     def is_usable(self) -> bool:
-        """False also if busybox was removed after provd started."""
+        """Whether the live system could be built, and busybox has not been removed since provd started."""
         return bool(self.archive) and all(path.exists() for path in self.binaries.values())
 
     def lacks(self, *programs: str) -> list[str]:
-        """Those that are not installed on provd's machine."""
+        """Return those of `programs` that were not found on provd's machine."""
         return [name for name in programs if f"provd/bin/{name}" not in self.tools]
 
 
 def build_system() -> LiveSystem:
-    """Blocks for a moment: call it in a worker thread."""
+    """Build the live system from provd's scripts and this machine's busybox and tools.
+
+    Without a static busybox for x86-64, the result only has a `problem`. Blocks for a moment: call it in a
+    worker thread.
+    """
     busybox = find_program(BUSYBOX)
     if busybox is None or libraries(busybox):
         return LiveSystem(b"", "install busybox-static, then restart provd")
@@ -66,7 +72,7 @@ def build_system() -> LiveSystem:
 
 
 def keep_init() -> list[cpio.Entry]:
-    """Make /init ours, and keep the installer's as /provd/installer-init.
+    """Return cpio entries that make /init provd's, and keep the installer's as /provd/installer-init.
 
     The kernel parameter `rdinit` would do this too, but the installer copies it into the command line of the
     new system, which could not boot then. An archive cannot rename files, but it can add links to a file that
@@ -87,33 +93,41 @@ def keep_init() -> list[cpio.Entry]:
 
 
 def find_tools() -> Mapping[str, Path]:
-    """Those that this machine has, and their libraries where their loader looks for them."""
+    """Return the installed optional tools and their shared libraries, by their paths in the live system.
+
+    The libraries go where their loader searches for them.
+    """
     programs = {f"provd/bin/{name}": program for name in TOOLS if (program := find_program(name))}
-    found = {library for program in programs.values() for library in libraries(program)}
-    return {**programs, **{f"provd{library}": library for library in sorted(found)}}
+    shared = {library for program in programs.values() for library in libraries(program)}
+    return {**programs, **{f"provd{library}": library for library in sorted(shared)}}
 
 
 def scripts() -> Iterator[tuple[str, bytes]]:
+    """Yield relative path and content of each script in `guest/` and `guest/tasks/`."""
     for directory, prefix in ((GUEST, ""), (GUEST.joinpath("tasks"), "tasks/")):
-        for script in sorted(directory.iterdir(), key=lambda one: one.name):
+        for script in sorted(directory.iterdir(), key=lambda entry: entry.name):
             if script.is_file():
                 yield prefix + script.name, script.read_bytes()
 
 
 def find_program(name: str) -> Path | None:
+    """Return the real path of a program in PATH or the sbin directories, or None if it is not installed."""
     found = shutil.which(name, path=os.pathsep.join([*os.get_exec_path(), *SYSTEM_DIRECTORIES]))
     return Path(found).resolve() if found else None
 
 
 def is_for_other_processor(program: Path) -> bool:
-    """Hosts are x86-64 machines, but provd may run on a Raspberry Pi."""
+    """Whether `program` is an ELF binary that is not for x86-64.
+
+    Hosts are x86-64 machines, but provd may run on a Raspberry Pi.
+    """
     with program.open("rb") as file:
         header = file.read(20)
     return header.startswith(ELF) and int.from_bytes(header[18:], "little") != EM_X86_64
 
 
 def libraries(program: Path) -> list[Path]:
-    """The shared libraries of a program, and the loader for them."""
+    """Return the shared libraries of a program, and their loader. Empty for a script or a static program."""
     with program.open("rb") as file:
         if file.read(4) != ELF:
             return []  # a script: the variable below would apply to its interpreter

@@ -1,7 +1,7 @@
 """Intel AMT through WS-Management (DSP0226): SOAP with Digest authentication.
 
 AMT has the power service of DMTF's CIM schema (DSP1027), and chooses a boot device for the next start only
-(DSP1012). The order of calls for a network boot is that of Intel's own consoles.
+(DSP1012). The order of calls for a PXE boot is that of Intel's own consoles.
 """
 
 from uuid import uuid4
@@ -32,11 +32,14 @@ SELECTORS = {
     "CIM_BootSourceSetting": {"InstanceID": "Intel(r) AMT: Force PXE Boot"},
     "CIM_ComputerSystem": {"CreationClassName": "CIM_ComputerSystem", "Name": "ManagedSystem"},
 }
-"""AMT has one instance of each class that matters here, or one with this name."""
+"""The selectors of the instances.
+
+AMT has one instance of each class that matters here, or one with this name.
+"""
 
 ON, OFF, RESET = "2", "8", "10"
 STATES = {ON: PowerState.ON, "6": PowerState.OFF, "7": PowerState.OFF, OFF: PowerState.OFF}
-"""7 is hibernation. A sleeping machine is neither on nor off."""
+"""The power states by CIM number. 7 is hibernation. A sleeping machine is neither on nor off."""
 IS_NEXT = "1"
 
 
@@ -47,8 +50,8 @@ class AmtDriver:
     store: Store
 
     async def state(self) -> PowerState:
-        found = await self._post(GET, "CIM_AssociatedPowerManagementService", None)
-        return STATES.get(_text(found, "PowerState"), PowerState.UNKNOWN)
+        document = await self._post(GET, "CIM_AssociatedPowerManagementService", None)
+        return STATES.get(_text(document, "PowerState"), PowerState.UNKNOWN)
 
     async def on(self) -> None:
         await self._change_power(ON)
@@ -60,6 +63,7 @@ class AmtDriver:
         await self._change_power(RESET)
 
     async def boot_from_network_once(self) -> None:
+        """Select PXE boot for the machine's next start only, without starting it."""
         await self._invoke(BOOT_CONFIG, "ChangeBootOrder", {})  # forget what others chose
         await self._invoke(
             BOOT_SERVICE, "SetBootConfigRole", {"BootConfigSetting": BOOT_CONFIG, "Role": IS_NEXT}
@@ -67,11 +71,15 @@ class AmtDriver:
         await self._invoke(BOOT_CONFIG, "ChangeBootOrder", {"Source": "CIM_BootSourceSetting"})
 
     async def _change_power(self, state: str) -> None:
+        """Ask AMT to change to the power state with this CIM number: on, off or reset."""
         given = {"PowerState": state, "ManagedElement": "CIM_ComputerSystem"}
         await self._invoke(POWER_SERVICE, "RequestPowerStateChange", given)
 
     async def _invoke(self, kind: str, method: str, arguments: dict[str, str]) -> None:
-        """Arguments that are classes become references to their instance."""
+        """Call a method of the CIM class `kind`. Raises `PowerFailed` unless it returns 0.
+
+        Arguments that are classes become references to their instance.
+        """
         space = f"{{{CIM}{kind}}}"
         given = Element(f"{space}{method}_INPUT")
         for name, value in arguments.items():
@@ -86,28 +94,33 @@ class AmtDriver:
             raise PowerFailed(f"{self.settings.name} refused {method} with code {code or 'unknown'}")
 
     async def _post(self, action: str, kind: str, body: Element | None) -> Element:
-        one, url = self.settings, f"{self.settings.url}/wsman"
+        """Send a WS-Management request for the CIM class `kind`, and return the parsed XML response.
+
+        Raises `PowerFailed` for a refused login, an error status, or a response that is not XML.
+        """
+        amt, url = self.settings, f"{self.settings.url}/wsman"
         async with open_pinned(self.store, url) as client:
             response = await request_with_digest(
                 client,
                 "POST",
                 url,
-                (one.username, self.password.reveal()),
+                (amt.username, self.password.reveal()),
                 content=_envelope(url, action, kind, body),
                 headers={"Content-Type": "application/soap+xml;charset=UTF-8"},
             )
         if response.status_code == 401:
-            raise PowerFailed(f"{one.name} refuses the login as {one.username}")
+            raise PowerFailed(f"{amt.name} refuses the login as {amt.username}")
         try:
-            found = ElementTree.fromstring(response.content)  # noqa: S314  # expat limits entities
+            document = ElementTree.fromstring(response.content)  # noqa: S314  # expat limits entities
         except ElementTree.ParseError as exc:
-            raise PowerFailed(f"{one.name} answered {response.status_code} without XML") from exc
+            raise PowerFailed(f"{amt.name} answered {response.status_code} without XML") from exc
         if not response.is_success:
-            raise PowerFailed(f"{one.name} answered {response.status_code}: {_text(found, 'Text')}")
-        return found
+            raise PowerFailed(f"{amt.name} answered {response.status_code}: {_text(document, 'Text')}")
+        return document
 
 
 def _envelope(url: str, action: str, kind: str, body: Element | None) -> bytes:
+    """Build the SOAP envelope of a WS-Management request for the CIM class `kind`."""
     envelope = Element(f"{SOAP}Envelope")
     header = SubElement(envelope, f"{SOAP}Header")
     SubElement(header, f"{ADDRESSING}Action").text = action
@@ -123,6 +136,7 @@ def _envelope(url: str, action: str, kind: str, body: Element | None) -> bytes:
 
 
 def _select(parent: Element, kind: str) -> None:
+    """Add XML elements to `parent` that address the CIM class `kind`, and its instance if one is known."""
     SubElement(parent, f"{WSMAN}ResourceURI").text = CIM + kind
     if kind in SELECTORS:
         selectors = SubElement(parent, f"{WSMAN}SelectorSet")
@@ -130,5 +144,6 @@ def _select(parent: Element, kind: str) -> None:
             SubElement(selectors, f"{WSMAN}Selector", {"Name": name}).text = value
 
 
-def _text(found: Element, name: str) -> str:
-    return found.findtext(f".//{{*}}{name}", "")
+def _text(document: Element, name: str) -> str:
+    """Return the text of the first XML element called `name`, in any namespace. Empty if there is none."""
+    return document.findtext(f".//{{*}}{name}", "")

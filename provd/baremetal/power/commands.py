@@ -1,4 +1,4 @@
-"""Programs of the operator."""
+"""The power driver that runs commands which the operator has configured."""
 
 from attrs import frozen
 
@@ -12,6 +12,10 @@ class CommandDriver(StepDriver):
     settings: Commands
 
     async def state(self) -> PowerState:
+        """Run the configured `state` command and return the state that it prints. Unknown without one.
+
+        Raises `PowerFailed` for any other output.
+        """
         if self.settings.state is None:
             return PowerState.UNKNOWN
         printed = await self.run(self.settings.state)
@@ -21,7 +25,10 @@ class CommandDriver(StepDriver):
             raise PowerFailed(f"{self.settings.name} printed {printed[:80]!r}, not on or off") from exc
 
     async def run(self, step: tuple[str, ...]) -> str:
-        """Returns what it printed."""
+        """Run a configured command, and return its output stripped and in lower case.
+
+        Raises `PowerFailed`.
+        """
         done = await programs.run(step)
         if done.returncode:
             raise programs.failure(" ".join(step), done, None)

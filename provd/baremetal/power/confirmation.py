@@ -10,9 +10,10 @@ POLL_SECONDS = 1.0
 
 
 async def wait_for_state(driver: Driver, name: str, wanted: PowerState) -> None:
-    """Raises `PowerFailed` unless the driver reports this state in time.
+    """Poll the driver until it reports the power state `wanted`. Raises `PowerFailed` on timeout.
 
-    It may fail meanwhile: a BMC that shares the machine's network port loses its link when the power changes.
+    The driver may fail meanwhile: a BMC that shares the machine's network port loses its link when the power
+    changes.
     """
     deadline = trio.current_time() + CONFIRM_SECONDS
     while True:

@@ -33,7 +33,7 @@ from provd.store.host_changes import Fleet
 BY_HAND = "start or restart the machine by hand, and choose network boot (F12 on most machines)"
 
 DRIVER_SECONDS = 60.0
-"""BMCs are slow, but not slower than this."""
+"""The time limit for one action of a driver. BMCs are slow, but not slower than this."""
 
 PERFORM: Mapping[PowerAction, Callable[[Driver], Awaitable[None]]] = {
     PowerAction.ON: lambda driver: driver.on(),
@@ -57,10 +57,14 @@ class PowerControl:
     server_types: ServerTypes
     passwords: PowerPasswords
     find_lan: Callable[[], Lan | None]
-    """None: provd has no address on the hosts' LAN."""
+    """Returns the hosts' LAN, or None if provd has no address on it."""
 
     def drivers(self, host: Host) -> Sequence[PowerDriver]:
-        """In the order in which they are tried. Without settings: Wake-on-LAN, if that is possible."""
+        """Return the settings of the host's power drivers, in the order in which they are tried.
+
+        They are the host's own, or else its server type's. Without any, it is Wake-on-LAN, if that is
+        possible.
+        """
         server_type = self.server_types.of(host)
         found: Sequence[PowerDriver] = host.options.power or (server_type.power if server_type else ())
         if not found and not host.is_test and self.find_lan() is not None:
@@ -68,7 +72,11 @@ class PowerControl:
         return [expand(driver, host.hostname, str(host.mac)) for driver in found]
 
     async def act(self, host_id: HostId, action: PowerAction, by: str) -> str:
-        """Use the first driver that can do it. Returns a message. Raises `PowerFailed` and `Conflict`."""
+        """Perform a power action with the host's first driver that succeeds, log it, and return a message.
+
+        Raises `PowerFailed` if all fail. Raises `Conflict` if there is no driver, or if the action would cut
+        the power during an installation or erasure.
+        """
         host = self.fleet.host(host_id)
         if action in CUTS_POWER and host.state is State.INSTALLING:
             raise Conflict(
@@ -84,9 +92,9 @@ class PowerControl:
             except PowerFailed as exc:
                 failures.append(str(exc))
                 continue
-            said = f"{action.label} sent through {driver.name}, which {_evidence(driver, action)}"
-            await self.note(host, f"{said} (requested by {by})")
-            return said
+            message = f"{action.label} sent through {driver.name}, which {_evidence(driver, action)}"
+            await self.note(host, f"{message} (requested by {by})")
+            return message
         if not failures:
             raise Conflict(
                 f"{host.hostname} has no power driver: list one under `power` in its server type, or set"
@@ -95,19 +103,25 @@ class PowerControl:
         raise PowerFailed("; ".join(failures))
 
     async def trust_certificates(self, host_id: HostId, by: str) -> None:
-        """Pin the current certificates of the host's drivers at the next connection."""
+        """Forget the pinned certificates of the host's drivers. The next connection pins the current ones."""
         host = self.fleet.host(host_id)
         urls = [driver.server for driver in self.drivers(host) if driver.server is not None]
         await self.fleet.store.write(lambda db: [power.unpin(db, origin_of(url)) for url in urls])
         await self.note(host, f"{by} trusts the current certificates of its power drivers")
 
     async def perform(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
-        """Send an action and confirm it. Raises `PowerFailed`."""
+        """Send a power action through one driver, and wait until it confirms the new state.
+
+        Raises `PowerFailed`.
+        """
         await self.send(host, driver, action)
         await self.confirm(host, driver, action)
 
     async def send(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
-        """Raises `PowerFailed`, also if there is no answer."""
+        """Send a power action through one driver, without waiting for the new state.
+
+        Raises `PowerFailed`, also if there is no answer or another provd has superseded this one.
+        """
         try:
             await self.fleet.authority.require()
         except Superseded as exc:
@@ -122,12 +136,15 @@ class PowerControl:
                 await wait_for_state(self._open(host, driver), driver.name, STATE_AFTER[action])
 
     async def state(self, host: Host, driver: PowerDriver) -> PowerState:
-        """Raises `PowerFailed`, also if there is no answer."""
+        """Ask one driver for the host's power state. Raises `PowerFailed`, also if there is no answer."""
         with deadline(driver):
             return await self._open(host, driver).state()
 
     async def find_working(self, host: Host) -> PowerDriver | None:
-        """The first driver that answers. None: the host has none. Raises `PowerFailed` if all fail."""
+        """Return the host's first power driver that answers, or None if it has none.
+
+        Raises `PowerFailed` if all fail.
+        """
         failures = []
         for driver in self.drivers(host):
             try:
@@ -143,9 +160,15 @@ class PowerControl:
     async def note(
         self, host: Host, message: str, level: Level = Level.INFO, event: Event = Event.HOST_POWER
     ) -> None:
+        """Write a message about the host to the activity log."""
         await self.fleet.note(NewActivity(event=event, message=message, level=level, host_id=host.id))
 
     def _open(self, host: Host, settings: PowerDriver) -> Driver:
+        """Create the power driver for these settings, with its password.
+
+        Raises `PowerFailed` if another host has the same settings, because they could control the wrong
+        machine.
+        """
         if isinstance(settings, WakeOnLan):
             return WakeOnLanDriver(mac=host.mac, lan=self.find_lan())
         for other in self.fleet.store.read(hosts.everyone):
@@ -161,7 +184,7 @@ class PowerControl:
 
 
 def _evidence(driver: PowerDriver, action: PowerAction) -> str:
-    """What provd knows after it has performed an action."""
+    """Return the end of a message that says whether the driver has confirmed a performed action."""
     if action in STATE_AFTER and driver.reports_state:
         return f"reports that the power is {STATE_AFTER[action]}"
     return "cannot confirm it" if isinstance(driver, HttpCalls | Commands | WakeOnLan) else "confirmed it"
@@ -169,6 +192,7 @@ def _evidence(driver: PowerDriver, action: PowerAction) -> str:
 
 @contextmanager
 def deadline(driver: PowerDriver, steps: int = 1) -> Iterator[None]:
+    """Limit the block to `DRIVER_SECONDS` for each step, and raise `PowerFailed` if it takes longer."""
     seconds = steps * DRIVER_SECONDS
     try:
         with trio.fail_after(seconds):

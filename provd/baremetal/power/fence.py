@@ -11,7 +11,7 @@ from provd.domain.baremetal.power import Fence, NotSupported, PowerState
 from provd.domain.text.secrets import Secret
 
 STATES = {0: PowerState.ON, 2: PowerState.OFF}
-"""By the exit status of `status`."""
+"""The power states by the exit status of the action `status`."""
 
 
 @frozen(kw_only=True)
@@ -29,26 +29,31 @@ class FenceDriver:
         await self._run("off")
 
     async def reset(self) -> None:
-        """An agent's `reboot` has no pause, and succeeds even if the power stays off."""
+        """Switch the machine off, pause, and switch it on. With `method=cycle`, run the agent's `reboot`.
+
+        An agent's `reboot` has no pause, and succeeds even if the power stays off.
+        """
         if "method=cycle" in self.settings.options:  # The operator has chosen the device's own reset.
             await self._run("reboot")
         else:
             await power_cycle(self, self.settings)
 
     async def boot_from_network_once(self) -> None:
+        """Raise `NotSupported`: a fence agent cannot select the boot device."""
         raise NotSupported(f"{self.settings.agent} cannot choose what a machine boots")
 
     async def _run(self, action: str) -> int:
-        one = self.settings
+        """Run the fence agent with `action`, and return its exit status. Raises `PowerFailed` if it fails."""
+        fence = self.settings
         given = {
             "action": action,
-            "ip": one.address,
-            "username": one.username,
+            "ip": fence.address,
+            "username": fence.username,
             "password": self.password.reveal(),
-            "plug": one.plug,
+            "plug": fence.plug,
         }
-        lines = [*(f"{name}={value}" for name, value in given.items() if value), *one.options]
-        done = await programs.run([one.agent], stdin="\n".join([*lines, ""]))
+        lines = [*(f"{name}={value}" for name, value in given.items() if value), *fence.options]
+        done = await programs.run([fence.agent], stdin="\n".join([*lines, ""]))
         if done.returncode not in (STATES if action == "status" else (0,)):
-            raise programs.failure(f"{one.name}: {action}", done, self.password)
+            raise programs.failure(f"{fence.name}: {action}", done, self.password)
         return done.returncode

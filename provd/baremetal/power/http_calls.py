@@ -1,4 +1,4 @@
-"""HTTP APIs of smart plugs and home automation servers."""
+"""The power driver that calls the HTTP APIs of smart plugs and home automation servers."""
 
 from attrs import frozen
 
@@ -17,6 +17,10 @@ class HttpDriver(StepDriver):
     store: Store
 
     async def state(self) -> PowerState:
+        """Request the configured `state` URL, and derive the power state from the texts `is_on` and `is_off`.
+
+        Unknown if `state` or `is_on` is not configured, or if both texts are configured and neither occurs.
+        """
         if self.settings.state is None or self.settings.is_on is None:
             return PowerState.UNKNOWN
         response = await self._request("GET", self.settings.state)
@@ -27,10 +31,14 @@ class HttpDriver(StepDriver):
         return PowerState.UNKNOWN
 
     async def run(self, step: str) -> None:
+        """Request the URL `step` with the configured method and body. Raises `PowerFailed`."""
         await self._request(self.settings.method, step, self.settings.body)
 
     async def _request(self, method: str, url: str, body: str | None = None) -> Response:
-        """The response is not part of messages: anything can be behind this URL."""
+        """Send an HTTP request with Basic, Digest or bearer authentication. Raises `PowerFailed`.
+
+        The response body is not part of messages: anything can be behind this URL.
+        """
         headers, auth = {}, None
         if self.settings.username is not None:
             auth = (self.settings.username, self.password.reveal())
@@ -49,5 +57,6 @@ class HttpDriver(StepDriver):
 
 
 def _asks_for_digest(response: Response) -> bool:
+    """Whether the response is a 401 that offers Digest authentication."""
     challenges = response.headers.get_list("WWW-Authenticate")
-    return response.status_code == 401 and any(one.lower().startswith("digest ") for one in challenges)
+    return response.status_code == 401 and any(value.lower().startswith("digest ") for value in challenges)

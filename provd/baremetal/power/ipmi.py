@@ -33,25 +33,30 @@ class IpmiDriver:
         await self._switch("reset")
 
     async def boot_from_network_once(self) -> None:
+        """Select PXE boot for the machine's next start, in UEFI mode unless the settings say BIOS."""
         with suppress(PowerFailed):  # Not every BMC has this parameter.
             await self._run(*KEEP_BOOT_DEVICE)
         options = [] if self.settings.bios else ["options=efiboot"]
         await self._run("chassis", "bootdev", "pxe", *options, expect="Set Boot Device to pxe")
 
     async def _switch(self, action: str) -> None:
+        """Run `ipmitool chassis power` with the action `on`, `off` or `reset`."""
         await self._run("chassis", "power", action, expect="Chassis Power Control:")
 
     async def _run(self, *command: str, expect: str = "") -> str:
-        """ipmitool ends with status 0 after some refusals, so its output must contain `expect`."""
-        one = self.settings
-        login = ["-I", "lanplus", "-H", one.address, "-p", str(one.port), "-U", one.username, "-E"]
-        if one.cipher_suite is not None:
-            login += ["-C", str(one.cipher_suite)]
+        """Run an ipmitool command against the BMC, and return its output. Raises `PowerFailed`.
+
+        ipmitool ends with status 0 after some refusals, so its output must contain `expect`.
+        """
+        bmc = self.settings
+        login = ["-I", "lanplus", "-H", bmc.address, "-p", str(bmc.port), "-U", bmc.username, "-E"]
+        if bmc.cipher_suite is not None:
+            login += ["-C", str(bmc.cipher_suite)]
         # The role Operator is enough for all of this.
         done = await programs.run(
             ["ipmitool", *login, "-L", "OPERATOR", *command],
             environ={"IPMITOOL_PASSWORD": self.password.reveal()},
         )
         if done.returncode or expect.encode() not in done.stdout:
-            raise programs.failure(f"{one.name}: ipmitool {' '.join(command)}", done, self.password)
+            raise programs.failure(f"{bmc.name}: ipmitool {' '.join(command)}", done, self.password)
         return done.stdout.decode(errors="replace").strip()

@@ -15,6 +15,7 @@ from provd.store.database import Store
 def open_driver(
     settings: Redfish | Ipmi | Amt | Fence | HttpCalls | Commands, password: Secret, store: Store
 ) -> Driver:
+    """Create the power driver that matches the type of `settings`. It does not connect yet."""
     match settings:
         case Redfish():
             return RedfishDriver(settings=settings, password=password, store=store)

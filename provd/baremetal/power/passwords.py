@@ -16,6 +16,7 @@ from provd.system.keys import Seal
 
 
 def without_passwords(options: HostOptions) -> HostOptions:
+    """Return the host options with the passwords of their power drivers removed."""
     if options.power is None:
         return options
     return evolve(options, power=tuple(evolve(driver, password=None) for driver in options.power))
@@ -25,10 +26,13 @@ def without_passwords(options: HostOptions) -> HostOptions:
 class PowerPasswords:
     seal: Seal
     credentials_dir: Path | None
-    """With the credentials of systemd."""
+    """The directory with the credentials of systemd."""
 
     def save(self, db: Db, host: Host, options: HostOptions) -> None:
-        """Save the passwords in `options`. Drivers without one keep theirs if their settings are the same."""
+        """Save the passwords of the power drivers in `options` encrypted, and delete those of other drivers.
+
+        Drivers without a password keep theirs if their settings are the same.
+        """
         drivers = [expand(driver, host.hostname, str(host.mac)) for driver in options.power or ()]
         power.keep_passwords(db, host.id, [driver.key for driver in drivers])
         for driver in drivers:
@@ -39,7 +43,10 @@ class PowerPasswords:
                 power.put_password(db, host.id, driver.key, sealed)
 
     def find(self, store: Store, host: Host, driver: Settings) -> Secret:
-        """Empty: it has none. Raises `PowerFailed`."""
+        """Return a power driver's password, empty if it has none. Raises `PowerFailed` for a bad file.
+
+        For a host's own driver it is in the database, otherwise in the server type or a credential file.
+        """
         if host.options.power:
             sealed = store.read(lambda db: power.password(db, host.id, driver.key))
             return Secret(

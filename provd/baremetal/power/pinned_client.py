@@ -22,12 +22,16 @@ from provd.system.http_client import (
 
 
 def origin_of(url: str) -> str:
+    """Return scheme, host and port of a URL, such as `https://bmc.example:8443`."""
     return "{0.scheme}://{0.netloc}".format(urlsplit(url))
 
 
 @asynccontextmanager
 async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
-    """A client for the server of `url` only. Its errors become `PowerFailed`."""
+    """Yield an HTTP client for the server of `url` only, which pins an untrusted certificate on first use.
+
+    Its errors become `PowerFailed`.
+    """
     origin, fingerprint = origin_of(url), None
     try:
         if origin.startswith("https:"):
@@ -43,6 +47,7 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
 async def request_with_digest(
     client: AsyncClient, method: str, url: str, login: tuple[str, str], **more: Any
 ) -> Response:
+    """Send an HTTP request with Digest authentication. Raises `PowerFailed` for an unsupported challenge."""
     try:
         return await client.request(method, url, auth=DigestAuth(*login), **more)
     except (KeyError, ValueError, NotImplementedError) as exc:  # httpx raises these for odd challenges
@@ -50,7 +55,10 @@ async def request_with_digest(
 
 
 async def _pin(store: Store, origin: str) -> str | None:
-    """A certificate that the system trusts may change, so it is not pinned."""
+    """Save and return the fingerprint of the server's certificate, or return None if the system trusts it.
+
+    A trusted certificate may change, so it is not pinned.
+    """
     fingerprint = await find_untrusted(origin, legacy_tls=True)
     if fingerprint is not None:
         seen = fingerprint

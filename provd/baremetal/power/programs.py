@@ -13,13 +13,16 @@ from provd.system.installation import in_docker
 
 SEARCHED = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PACKAGES = {"ipmitool": "ipmitool", "fence": "fence-agents"}
-"""By the start of a program's name."""
+"""The Debian package of a program, by the start of the program's name."""
 
 
 async def run(
     command: Sequence[str], *, stdin: str = "", environ: Mapping[str, str] | None = None
 ) -> "CompletedProcess[bytes]":
-    """Raises `PowerFailed` if the program cannot be started."""
+    """Run a program in a minimal environment, and return its output and exit status, whatever that is.
+
+    Raises `PowerFailed` if the program cannot be started.
+    """
     try:
         return await trio.run_process(
             command,
@@ -40,8 +43,8 @@ async def run(
 
 
 def failure(command: str, done: "CompletedProcess[bytes]", password: Secret | None) -> PowerFailed:
-    """With the last lines that the program printed."""
+    """Return the error for a failed program, with the last lines that it printed and the password removed."""
     printed = (done.stderr + b"\n" + done.stdout).decode(errors="replace")
     lines = [line.strip() for line in printed.splitlines() if line.strip()]
-    told = one_line(without(password, "; ".join(lines[-2:])), 300)
-    return PowerFailed(f"{command} failed: {told or f'exit status {done.returncode}'}")
+    detail = one_line(without(password, "; ".join(lines[-2:])), 300)
+    return PowerFailed(f"{command} failed: {detail or f'exit status {done.returncode}'}")

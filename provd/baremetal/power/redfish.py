@@ -32,12 +32,12 @@ PARSER = new_parser(strict=False)
 STATES = {"On": PowerState.ON, "Off": PowerState.OFF}
 
 RESET = ("ForceRestart", "PowerCycle")
-"""In the order of preference: not every BMC has all of them."""
+"""The reset types in the order of preference: not every BMC has all of them."""
 PRECONDITION = (412, 428)
 REDIRECTS = (301, 302, 307, 308)
 MAX_REDIRECTS = 5
 READ_BACK_TIMES = 4
-"""Some BMCs apply a change after they have answered."""
+"""How often a change is read back. Some BMCs apply it after they have answered."""
 
 
 @frozen(kw_only=True)
@@ -59,7 +59,10 @@ class RedfishDriver:
             await bmc.switch(await bmc.reset_action(), "ForceOff")
 
     async def reset(self) -> None:
-        """A graceful restart is the last choice, because a machine that hangs ignores it."""
+        """Reset the machine with the BMC's forced restart or power cycle, or else switch it off and on.
+
+        A graceful restart is the last choice, because a machine that hangs ignores it.
+        """
         async with self._connect() as bmc:
             action = await bmc.reset_action()
             if "ForceOff" not in action.allowed or any(kind in action.allowed for kind in RESET):
@@ -68,6 +71,10 @@ class RedfishDriver:
         await power_cycle(self, self.settings)
 
     async def boot_from_network_once(self) -> None:
+        """Select PXE boot for the next start, trying each form of the request until the BMC shows it as set.
+
+        Raises `BootDeviceLocked` at once, and otherwise the first `PowerFailed` if no form works.
+        """
         async with self._connect() as bmc:
             system = await bmc.system()
             failures = []
@@ -85,13 +92,14 @@ class RedfishDriver:
 
     @asynccontextmanager
     async def _connect(self) -> AsyncIterator["Bmc"]:
+        """Yield a client for the BMC's Redfish API, with its pinned certificate."""
         async with open_pinned(self.store, self.settings.url) as client:
             client.headers["Accept-Encoding"] = "identity"  # Compression changes the ETag of some BMCs.
             yield Bmc(self.settings, self.password, client)
 
 
 def boot_overrides(system: System, *, bios: bool = False) -> Iterator[tuple[str, Mapping[str, str]]]:
-    """The same request in all forms that BMCs expect, the most common one first.
+    """Yield (path, boot settings) for each way to request a one-time PXE boot, the most common first.
 
     Supermicro falls back to BIOS mode unless the request has a mode. HPE rejects such a request. The mode
     that a BMC reports is not the machine's: Gigabyte and Intel say "Legacy" while no override is set.
@@ -105,33 +113,41 @@ def boot_overrides(system: System, *, bios: bool = False) -> Iterator[tuple[str,
 
 @define
 class Bmc:
-    """One connection."""
+    """One connection to the Redfish API of a BMC."""
 
     settings: Redfish
     password: Secret = field(repr=False)
     client: AsyncClient
 
     async def system(self) -> System:
-        """Raises `PowerFailed` if the BMC has several and the settings do not name one."""
-        found = [
+        """Return the BMC's only system with a reset action, or the one that the settings name.
+
+        Raises `PowerFailed` unless exactly one matches.
+        """
+        systems = [
             await self._get(link.path, System)
             for link in (await self._get("/redfish/v1/Systems", Collection)).members
         ]
-        found = [one for one in found if one.actions.reset]  # GPU boards are listed as systems without it.
-        if not found:
+        systems = [
+            system for system in systems if system.actions.reset
+        ]  # GPU boards are listed as systems without it.
+        if not systems:
             raise PowerFailed(f"{self.settings.url} has no system that it can switch on or off")
         wanted = self.settings.system
         if wanted is not None:
-            found = [one for one in found if wanted in (one.id, one.name, one.uuid)]
-        if len(found) != 1:
+            systems = [system for system in systems if wanted in (system.id, system.name, system.uuid)]
+        if len(systems) != 1:
             raise PowerFailed(
-                f"{self.settings.url} has {len(found)} systems{f' called {wanted}' if wanted else ''}: set"
+                f"{self.settings.url} has {len(systems)} systems{f' called {wanted}' if wanted else ''}: set"
                 " `system` to the id, name or UUID of one"
             )
-        return found[0]
+        return systems[0]
 
     async def reset_action(self) -> ResetAction:
-        """OpenBMC and AMI list the allowed kinds in a separate document, which provd can do without."""
+        """Return the system's reset action, with the reset types that it allows if the BMC lists them.
+
+        OpenBMC and AMI list them in a separate document, which provd can do without.
+        """
         action = (await self.system()).actions.reset
         assert action is not None
         if not action.allowed and action.info:
@@ -142,12 +158,15 @@ class Bmc:
         return action
 
     async def switch(self, action: ResetAction, *kinds: str) -> None:
-        """The first of `kinds` that the BMC lists; without a list, the first one."""
+        """Request the first reset type in `kinds` that the BMC lists, or else the first in `kinds`."""
         kind = next((kind for kind in kinds if kind in action.allowed), kinds[0])
         self.check(await self.request("POST", action.target, json={"ResetType": kind}))
 
     async def confirm_network_boot(self, system: System) -> None:
-        """PiKVM accepts every change and ignores it."""
+        """Read the boot override back until it shows PXE boot. Raises `PowerFailed` after a few attempts.
+
+        PiKVM accepts every change and ignores it.
+        """
         for attempt in range(READ_BACK_TIMES):
             await trio.sleep(confirmation.POLL_SECONDS if attempt else 0)
             for path in system.boot_paths:
@@ -160,7 +179,10 @@ class Bmc:
         )
 
     async def patch(self, path: str, body: Mapping[str, Any]) -> Response:
-        """Some BMCs require `If-Match`, others reject it. Some refuse the weak ETag that they have sent."""
+        """Send a PATCH request, and repeat it with `If-Match` if the BMC demands a precondition.
+
+        Some BMCs require `If-Match`, others reject it. Some refuse the weak ETag that they have sent.
+        """
         response = await self.request("PATCH", path, json=body)
         if response.status_code in PRECONDITION:
             etag = (await self.request("GET", path)).headers.get("ETag", "*")
@@ -171,7 +193,10 @@ class Bmc:
         return response
 
     async def request(self, method: str, path: str, **more: Any) -> Response:
-        """Follows redirects with the same method and body: iLO 4 adds a slash to each path."""
+        """Send an authenticated request to the BMC, and return the response whatever its status.
+
+        Follows redirects on the same server with the same method and body: iLO 4 adds a slash to each path.
+        """
         url, auth = URL(self.settings.url), (self.settings.username, self.password.reveal())
         for _ in range(MAX_REDIRECTS + 1):
             url = self._resolve(url, path)
@@ -182,7 +207,10 @@ class Bmc:
         raise PowerFailed(f"{self.settings.url} redirects too often, last to {one_line(path)}")
 
     def _resolve(self, base: URL, path: str) -> URL:
-        """The password must not go to another host or port, or lose its encryption."""
+        """Resolve `path` against `base`. Raises `PowerFailed` if the result has another scheme, host or port.
+
+        The password must not go to another host or port, or lose its encryption.
+        """
         with suppress(ValueError):
             url = base.join(path)
             if (url.scheme, url.netloc) == (base.scheme, base.netloc):
@@ -193,10 +221,15 @@ class Bmc:
         )
 
     def check(self, response: Response) -> None:
+        """Raise `PowerFailed` with the BMC's reason unless the response is a success."""
         if not response.is_success:
             raise self.refused(response)
 
     def refused(self, response: Response) -> PowerFailed:
+        """Return the error for a failed response, with the BMC's reason and without the password.
+
+        It is `BootDeviceLocked` if the BMC refuses changes during the machine's power-on self-test.
+        """
         if response.status_code == 401:
             return PowerFailed(f"{self.settings.url} refuses the login as {self.settings.username}")
         if "UnableToModifyDuringSystemPOST" in response.text:
@@ -205,13 +238,14 @@ class Bmc:
                 " (UnableToModifyDuringSystemPOST). Switch it off first"
             )
         try:
-            told = parse(ErrorBody, parse_json(response.content), PARSER).error.text
+            reason = parse(ErrorBody, parse_json(response.content), PARSER).error.text
         except (BadDocument, InputErrors):
-            told = response.text
-        told = one_line(without(self.password, told), 300) or response.reason_phrase
-        return PowerFailed(f"{self.settings.url} answered {response.status_code}: {told}")
+            reason = response.text
+        reason = one_line(without(self.password, reason), 300) or response.reason_phrase
+        return PowerFailed(f"{self.settings.url} answered {response.status_code}: {reason}")
 
     async def _get(self, path: str, kind: type[T]) -> T:
+        """Fetch a Redfish document and parse it into `kind`. Raises `PowerFailed`."""
         response = await self.request("GET", path)
         self.check(response)
         try:

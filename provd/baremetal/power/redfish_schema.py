@@ -8,7 +8,7 @@ from cattrs import override
 
 @frozen(kw_only=True)
 class Reason:
-    """HPE sends only the ID of a message, and iLO 4 spells its key differently."""
+    """One message of an error response. HPE sends only its ID, and iLO 4 spells that key differently."""
 
     message: Annotated[str, override(rename="Message")] = ""
     id: Annotated[str, override(rename="MessageId")] = ""
@@ -17,14 +17,18 @@ class Reason:
 
 @frozen(kw_only=True)
 class Error:
-    """DSP0266, "Error responses": BMCs put the real reason in either place."""
+    """The error in a response (DSP0266, "Error responses"). BMCs put the real reason in either field."""
 
     message: str = ""
     info: Annotated[tuple[Reason, ...], override(rename="@Message.ExtendedInfo")] = ()
 
     @property
     def text(self) -> str:
-        return " ".join(one.message or one.id or one.ilo4_id for one in self.info).strip() or self.message
+        """The reason for the error: the extended messages or their IDs, or else the general message."""
+        return (
+            " ".join(reason.message or reason.id or reason.ilo4_id for reason in self.info).strip()
+            or self.message
+        )
 
 
 @frozen(kw_only=True)
@@ -73,7 +77,10 @@ class Boot:
 
     @property
     def is_network(self) -> bool:
-        """Some BMCs report every override as continuous."""
+        """Whether a boot override for PXE is enabled, once or continuously.
+
+        Some BMCs report every override as continuous.
+        """
         return self.target == "Pxe" and self.enabled != "Disabled"
 
 
@@ -103,5 +110,8 @@ class System(BootSettings):
 
     @property
     def boot_paths(self) -> list[str]:
-        """Dell's iDRAC 10 and some BMCs by AMI accept changes only in the settings object."""
+        """The paths at which to set a boot override: the system, then its settings object if it has one.
+
+        Dell's iDRAC 10 and some BMCs by AMI accept changes only in the settings object.
+        """
         return [self.path, self.settings.place.path] if self.settings.place else [self.path]

@@ -10,11 +10,14 @@ from provd.baremetal.power.driver import Driver
 from provd.domain.baremetal.power import Commands, HttpCalls, NotSupported, PowerFailed, PowerState, Settings
 
 PAUSE_SECONDS = 10.0
-"""Between off and on at an outlet: power supplies hold some charge."""
+"""The pause between off and on at an outlet: power supplies hold some charge."""
 
 
 async def power_cycle(driver: Driver, settings: Settings) -> None:
-    """Reset a machine in steps: off, a pause, then on."""
+    """Reset a machine in steps: off, a pause, then on.
+
+    If the driver reports states but does not confirm the off state, raises `PowerFailed` after switching on.
+    """
     await driver.off()
     unconfirmed = None
     if settings.reports_state:
@@ -29,6 +32,8 @@ async def power_cycle(driver: Driver, settings: Settings) -> None:
 
 
 class StepDriver(ABC):
+    """The base of the drivers that perform each action by a configured URL or command."""
+
     settings: HttpCalls | Commands
 
     @abstractmethod
@@ -36,7 +41,10 @@ class StepDriver(ABC):
 
     @abstractmethod
     async def run(self, step: Any) -> object:
-        """`step` is a value from the settings. Raises `PowerFailed`."""
+        """Request the URL or run the command `step`, which is a value from the settings.
+
+        Raises `PowerFailed`.
+        """
 
     async def on(self) -> None:
         await self._run("on")
@@ -45,6 +53,7 @@ class StepDriver(ABC):
         await self._run("off")
 
     async def reset(self) -> None:
+        """Run the configured `reset` step, or without one switch the machine off, pause, and switch it on."""
         if self.settings.reset is not None:
             await self._run("reset")
         else:
@@ -54,6 +63,10 @@ class StepDriver(ABC):
         await self._run("network_boot")
 
     async def _run(self, name: str) -> None:
+        """Run the URL or command that is configured for the action `name`.
+
+        Raises `NotSupported` if there is none.
+        """
         step = getattr(self.settings, name)
         if step is None:
             raise NotSupported(f"{self.settings.name} has no setting for `{name}`")

@@ -12,10 +12,10 @@ from provd.domain.baremetal.power import NotSupported, PowerFailed, PowerState
 from provd.domain.hosts import Mac
 
 PORT = 9
-"""Discard, by convention: network cards look for the pattern anywhere in a frame."""
+"""The discard port, by convention: NICs search for the pattern anywhere in a frame."""
 TIMES = 3
 GAP_SECONDS = 0.1
-"""Sent several times, because switches may drop broadcasts while a link comes up."""
+"""The pause between packets. Several are sent, because switches may drop broadcasts while a link comes up."""
 
 EVERYBODY = IPv4Address("255.255.255.255")
 
@@ -33,28 +33,36 @@ class Lan:
 class WakeOnLanDriver:
     mac: Mac
     lan: Lan | None
-    """None: provd has no address on the hosts' LAN."""
+    """The hosts' LAN, or None if provd has no address on it."""
 
     async def state(self) -> PowerState:
+        """Return `UNKNOWN`: Wake-on-LAN cannot read the power state."""
         return PowerState.UNKNOWN
 
     async def on(self) -> None:
+        """Broadcast the magic packet for the machine.
+
+        Raises `PowerFailed` if provd has no address on its LAN.
+        """
         if self.lan is None:
             raise PowerFailed("Wake-on-LAN needs pxe.enabled: true, and an address on the hosts' LAN")
         await wake(self.mac, broadcast=self.lan.broadcast, source=self.lan.address, port=self.lan.port)
 
     async def off(self) -> None:
+        """Raise `NotSupported`: Wake-on-LAN can only switch on."""
         raise NotSupported("Wake-on-LAN can only switch on")
 
     async def reset(self) -> None:
+        """Raise `NotSupported`: Wake-on-LAN can only switch on."""
         raise NotSupported("Wake-on-LAN can only switch on")
 
     async def boot_from_network_once(self) -> None:
+        """Raise `NotSupported`: Wake-on-LAN cannot select the boot device."""
         raise NotSupported("Wake-on-LAN can only switch on")
 
 
 def build_magic_packet(mac: Mac) -> bytes:
-    """Six bytes 0xFF, then the MAC 16 times (AMD, Magic Packet Technology, 1995)."""
+    """Build the packet: six bytes 0xFF, then the MAC 16 times (AMD, Magic Packet Technology, 1995)."""
     return b"\xff" * 6 + bytes.fromhex(mac.text.replace(":", "")) * 16
 
 

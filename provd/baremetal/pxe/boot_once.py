@@ -1,7 +1,7 @@
 """Lets a host boot a program from the library once: a memory test, a rescue system, an installer.
 
 This never interferes with an operation: it cannot be set while one runs, and the start of an operation
-deletes it. provd does not restart machines for it.
+deletes it. provd does not reboot machines for it.
 """
 
 from contextlib import suppress
@@ -31,14 +31,17 @@ class ToolStarter:
     power: PowerControl
 
     def find(self, host_id: HostId) -> BootOnce | None:
-        """What the host boots at its next network boot."""
+        """Return the tool that the host is set to boot at its next PXE boot, or None."""
         boot = self.fleet.store.read(lambda db: boot_once.find(db, host_id))
         return boot if boot is not None and boot.is_offered(now()) else None
 
     async def set(
         self, host_id: HostId, program: str, *, initrd: str | None, arguments: str, minutes: int, by: str
     ) -> BootOnce:
-        """Raises `Conflict` while an operation runs on the host."""
+        """Set a tool that the host boots once, if it PXE-boots within `minutes`.
+
+        Raises `Conflict` while an operation runs on the host, and `NotFound` or `Invalid` for bad arguments.
+        """
         if not 1 <= minutes <= LONGEST_MINUTES:
             raise Invalid(f"must be between 1 and {LONGEST_MINUTES}", "minutes")
         self.tool_access.tools.get(program, ToolKind.PROGRAM)
@@ -68,7 +71,7 @@ class ToolStarter:
         return await self.fleet.change(save)
 
     async def cancel(self, host_id: HostId, by: str) -> None:
-        """Raises `NotFound` if the host boots its local disk anyway."""
+        """Cancel the tool that is set for the host's next PXE boot. Raises `NotFound` if none is set."""
 
         def forget(change: Change) -> None:
             boot = boot_once.find(change.db, host_id)
@@ -81,7 +84,10 @@ class ToolStarter:
         await self.fleet.change(forget)
 
     async def switch_on(self, host_id: HostId, by: str) -> str:
-        """Switch the machine on, to boot from the network. Never resets one that runs. Returns a message."""
+        """Select PXE boot and switch the machine on. Never resets one that runs.
+
+        Returns a message for the operator, also if it has failed.
+        """
         with suppress(PowerFailed, Conflict):  # the firmware may try the network first anyway
             await self.power.act(host_id, PowerAction.NETWORK_BOOT, by)
         try:
@@ -91,7 +97,10 @@ class ToolStarter:
         return f"{done}. If it was on already, restart it"
 
     async def script(self, host: Host, address: str) -> str | None:
-        """The script that boots the tool. None: nothing is set. Only the first request gets it."""
+        """Return the iPXE script that boots the host's one-time tool, or None if nothing is set.
+
+        It marks the boot as started, so only the first request gets the script.
+        """
         if self.find(host.id) is None or self.fleet.withholds(host.id):
             return None
 

@@ -14,18 +14,22 @@ class Policy:
     """What a machine with this MAC may boot from the network."""
 
     boots: Boots | None
-    """None: the MAC is not registered."""
+    """What the host boots. None if the MAC is not registered."""
     discovery: Discovery = Discovery.OFFER
     loader: str | None = None
     """File name of this host's iPXE build. None: the default for its architecture."""
     looping: bool = False
-    """It loads iPXE again and again, because provd does not recognize it as iPXE."""
+    """Whether it loads iPXE again and again, because provd does not recognize it as iPXE."""
 
 
 class BootPolicy(Protocol):
-    """Neither call may block: firmware times out within seconds."""
+    """Tells the boot servers what machines may boot, and receives their contacts.
 
-    def policy(self, mac: Mac) -> Policy: ...
+    Neither call may block: firmware times out within seconds.
+    """
+
+    def policy(self, mac: Mac) -> Policy:
+        """Return what the machine with this MAC may boot from the network."""
 
     def heard(self, contact: Contact) -> None:
         """Record a contact from a machine. Repeated contacts are merged."""

@@ -1,10 +1,10 @@
-"""The boot trail: how far the network boot of each machine is, and a warning when the next step is missing.
+"""Tracks how far the PXE boot of each machine is, and warns when the next step is missing.
 
 Anyone on the LAN can send packets at any rate. So `heard` only updates bounded data in memory, and other
 tasks write the activity log. A repeated step is logged once. Steps beyond a limit are only counted, and the
 count is logged.
 
-The trail is in memory and starts again with the daemon. The activity log keeps the history.
+The progress is in memory and starts again with the daemon. The activity log keeps the history.
 """
 
 import logging
@@ -37,9 +37,10 @@ log = logging.getLogger("provd.trail")
 REPEATED_SECONDS = 60.0
 """A step that repeats within this time is not logged again, unless another step came in between."""
 NEW_BOOT_SECONDS = 300.0
-"""A machine that repeats a first step after a longer pause was restarted."""
+"""A machine that repeats a first step after a longer pause was rebooted."""
 
 MACHINES = 512
+"""The most machines to track."""
 CONTACTS = 64
 """Logged steps to keep for each machine."""
 HOST_LINES, HOST_LINE_SECONDS = 40, 20.0
@@ -49,20 +50,22 @@ BEGINNINGS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop
 """The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
 
 REPORTED_ELSEWHERE = frozenset({Hop.SCRIPT, Hop.ANSWER, Hop.REPORT, Hop.PHONE_HOME})
-"""These change the host's state, and `operations` logs them in the same transaction."""
+"""The steps that change the host's state. The code that changes it logs them in the same transaction."""
 
 ORDER = {hop: place for place, hop in enumerate(Hop)}
 
 
 @frozen(kw_only=True)
 class Heard:
+    """A contact from a booting machine, with its time."""
+
     contact: Contact
     at: datetime
 
 
 @frozen(kw_only=True)
 class Station:
-    """A step of one boot."""
+    """A step of one boot, with when and how often it occurred."""
 
     message: str
     first: datetime
@@ -91,6 +94,7 @@ class Watch:
 
     @property
     def due_at(self) -> datetime:
+        """The wall-clock time by which the next step is expected."""
         return self.since + timedelta(seconds=self.expectation.seconds)
 
 
@@ -101,9 +105,9 @@ class Boot:
     stations: dict[Hop, Station] = Factory(dict)
     latest: Hop | None = None
     missing: dict[Hop, Missing] = Factory(dict)
-    """By the step after which the next one is missing. Logged once, and kept even if that comes later."""
+    """The missing steps, by the step before each. Logged once, and kept even if the step comes later."""
     firmware: str = ""
-    """As the firmware reports it. iPXE's report is the fallback: it does not know of HTTP boot."""
+    """The firmware's own report of its type. iPXE's is the fallback: it does not know of HTTP boot."""
 
 
 @frozen(kw_only=True)
@@ -118,6 +122,8 @@ class PresentBoot:
 
 @define
 class Machine:
+    """What provd has observed of the PXE boots of one MAC address."""
+
     registered: bool = False
     boot: Boot = Factory(Boot)
     contacts: deque[Heard] = Factory(lambda: deque(maxlen=CONTACTS))
@@ -128,7 +134,10 @@ class Machine:
     watch: Watch | None = None
 
     def note(self, heard: Heard, at: float) -> bool:
-        """Whether to log it."""
+        """Record a boot step of this machine, and return whether to log it: False for a recent repetition.
+
+        An early step after a later one or after a long pause begins a new boot. `at` is Trio's clock.
+        """
         hop = heard.contact.hop
         if hop in BEGINNINGS and (at - self.heard_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)):
             self.boot, self.watch = Boot(), None
@@ -148,11 +157,15 @@ class Machine:
         return not repeated
 
     def _is_before_latest(self, hop: Hop) -> bool:
+        """Whether `hop` comes earlier in a boot than the machine's latest step."""
         return self.boot.latest is not None and ORDER[hop] < ORDER[self.boot.latest]
 
 
 class BootTrail:
-    """Call `heard` for each step of a machine, and run `serve` in one task."""
+    """Tracks the PXE boot of all machines.
+
+    Call `heard` for each step of a machine, and run `serve` in one task.
+    """
 
     def __init__(
         self,
@@ -194,9 +207,14 @@ class BootTrail:
     def heard(self, contact: Contact) -> None:
         """Record a step of a machine. Never blocks, and uses bounded memory."""
         with suppress(StoreUnavailable):  # the machine gets its answer anyway
-            self._hear(contact)
+            self._record_step(contact)
 
-    def _hear(self, contact: Contact) -> None:
+    def _record_step(self, contact: Contact) -> None:
+        """Record a boot step, start the timer for the next one, and log it unless it is a repetition.
+
+        An unregistered machine is added to the discovered machines instead. Steps above a host's rate limit
+        are only counted.
+        """
         contact = evolve(contact, message=one_line(contact.message, MESSAGE_LIMIT))
         at, heard = trio.current_time(), Heard(contact=contact, at=now())
         host = self._host_of(contact.mac)
@@ -228,6 +246,7 @@ class BootTrail:
             await self._watch()
 
     async def _watch(self) -> None:
+        """Log overdue boot steps and the count of unlogged steps when they are due, until cancelled."""
         while True:
             changed = self._work.next()
             due, late = min(
@@ -245,26 +264,27 @@ class BootTrail:
     # --- reading ---
 
     def has_contacted(self, mac: Mac, since: float) -> bool:
-        """Whether it took a step after `since`, on Trio's clock."""
+        """Whether the machine took a boot step after `since`, on Trio's clock."""
         machine = self._machines.get(mac)
         return machine is not None and machine.heard_at > since
 
     async def wait_contact(self, mac: Mac, since: float) -> None:
-        """Returns when the machine has taken a step after `since`, on Trio's clock."""
+        """Wait until the machine has taken a boot step after `since`, on Trio's clock."""
         while not self.has_contacted(mac, since):
             await self._work.next().wait()
 
     def trail_of(self, mac: Mac) -> list[Heard]:
-        """The logged steps of a machine, registered or not, oldest first."""
+        """Return the logged boot steps of a machine, registered or not, oldest first."""
         machine = self._machines.get(mac)
         return list(machine.contacts) if machine else []
 
     def last_of(self, mac: Mac) -> Heard | None:
-        """Its last step, logged or not."""
+        """Return the machine's last boot step, logged or not, or None if there is none."""
         machine = self._machines.get(mac)
         return machine.last if machine else None
 
     def boot_of(self, mac: Mac) -> PresentBoot | None:
+        """Return a copy of the state of the machine's current boot, or None if it has taken no step."""
         machine = self._machines.get(mac)
         if machine is None or machine.boot.latest is None:
             return None
@@ -278,21 +298,27 @@ class BootTrail:
     # --- recording ---
 
     def _host_of(self, mac: Mac) -> Host | None:
+        """Return the registered host with this MAC, or None."""
         found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
         return found[0] if found else None
 
     def _machine(self, mac: Mac, *, registered: bool) -> Machine:
-        """Created if needed. Drops the machine that has been silent longest, unregistered ones first."""
+        """Return the record of a MAC, created if needed, and mark it as the most recently seen.
+
+        Above the limit, drops the machine that has been silent longest, unregistered ones first.
+        """
         machine = self._machines.setdefault(mac, Machine())
         machine.registered = registered
         self._machines.move_to_end(mac)
         if len(self._machines) > MACHINES:
             oldest = next(iter(self._machines))
-            del self._machines[next((m for m, one in self._machines.items() if not one.registered), oldest)]
+            del self._machines[
+                next((m for m, known in self._machines.items() if not known.registered), oldest)
+            ]
         return machine
 
     def _expect(self, machine: Machine, host: Host | None, heard: Heard, at: float) -> None:
-        """Watch for the next step while the installer is offered."""
+        """Set the deadline for the next boot step if the host is offered the installer, else clear it."""
         before, machine.watch = machine.watch, None
         hop = heard.contact.hop
         if host is None or not self._is_offered_installer(host) or hop in machine.boot.missing:
@@ -308,12 +334,14 @@ class BootTrail:
             )
 
     def _is_offered_installer(self, host: Host) -> bool:
+        """Whether the host would boot the installer now, and has an active operation."""
         return (
             self._fleet.boots(host) is Boots.INSTALLER
             and self._fleet.store.read(lambda db: operations.active_on(db, host.id)) is not None
         )
 
     def _setting(self, host: Host) -> Setting:
+        """Return the URLs and host options that determine the next boot step and its warning."""
         return Setting(
             public_url=self._public_url,
             installer_url=self._installer_url,
@@ -326,7 +354,11 @@ class BootTrail:
     # --- logging ---
 
     async def _report_missing(self, mac: Mac) -> None:
-        """Log a missing step, unless the installer is withdrawn, or the machine downloads or waits."""
+        """Log a warning that a machine's next boot step is overdue, and send its host to `stopped`.
+
+        Does nothing if the installer is withdrawn. Extends the deadline while the machine downloads, or waits
+        for an operator to select a disk.
+        """
         machine = self._machines[mac]
         watch, machine.watch = machine.watch, None
         host = self._host_of(mac)
@@ -347,6 +379,7 @@ class BootTrail:
             self._stopped.send_nowait(host)
 
     async def _report_omitted(self) -> None:
+        """Log how many boot steps the rate limit has dropped since the last such warning."""
         count, self._lost_logged, self._lost_due = self.lost - self._lost_logged, self.lost, math.inf
         await self._fleet.note(
             NewActivity(

@@ -60,53 +60,57 @@ class NetworkBoot:
     neighbours: Neighbours
     recorder: PacketRecorder
     dhcp_replies: Counter[str] = field(factory=Counter)
-    """By message type, since the start."""
+    """The number of DHCP replies by message type, since provd started."""
     tftp_transfers: Counter[str] = field(factory=Counter)
-    """By outcome, since the start."""
+    """The number of TFTP transfers by outcome, since provd started."""
     tftp_bytes: Counter[str] = field(factory=Counter)
-    """Sent, by outcome."""
+    """The bytes sent by TFTP, by outcome."""
 
     @property
     def has_shim(self) -> bool:
-        """Whether machines with Secure Boot can boot."""
+        """Whether provd has both shim and GRUB, which machines with Secure Boot need."""
         return {SHIM, GRUB} <= self.loaders.by_name.keys()
 
     @property
     def shim_source(self) -> Path:
-        """The directory with shim."""
+        """The directory from which shim is served."""
         return self.loaders.by_name[SHIM].path.parent
 
     def use_signed_loaders(self, directory: Path) -> None:
         """Serve shim and GRUB from the directory of an image, if it has them."""
-        found = {}
+        signed = {}
         for name in (SHIM, GRUB):
             with suppress(OSError):
                 path = directory / name
                 if loader := identify(name, path, path.read_bytes()):
-                    found[name] = loader
-        if len(found) == 2:
-            self.loaders = evolve(self.loaders, by_name={**self.loaders.by_name, **found})
+                    signed[name] = loader
+        if len(signed) == 2:
+            self.loaders = evolve(self.loaders, by_name={**self.loaders.by_name, **signed})
             self.files.use(self.loaders)
 
     @property
     def lan(self) -> Lan | None:
+        """provd's address and the broadcast address on the provisioning LAN. None without an address."""
         if self.address is None:
             return None
         return Lan(address=self.address.ip, broadcast=interfaces.broadcast_of(self.address))
 
     def base_url(self, server: ServerSection) -> str:
-        """provd's URL for machines on the provisioning LAN."""
+        """Return provd's URL for machines on the provisioning LAN."""
         return url_at(server, self.address.ip) if self.address is not None else server.public_url
 
     def mac_of(self, address: str) -> Mac | None:
-        """The MAC that uses an IPv4 address, if known."""
+        """Return the MAC that uses an IPv4 address, or None if it is unknown."""
         try:
             return self.neighbours.mac_of(IPv4Address(address))
         except ValueError:
             return None
 
     def other_sender(self, address: str, expected: Mac) -> Mac | None:
-        """See `Neighbours.other_sender`."""
+        """Return the MAC of the client at `address` if it is certainly not the NIC `expected`, else None.
+
+        See `Neighbours.other_sender`.
+        """
         try:
             return self.neighbours.other_sender(IPv4Address(address), expected)
         except ValueError:
@@ -114,7 +118,10 @@ class NetworkBoot:
 
 
 def open_network_boot(config: Config) -> NetworkBoot:
-    """Never fails: `Loaders.problems` and `NetworkBoot.trouble` tell what is missing."""
+    """Load the iPXE builds, find provd's address, and return the state that the boot servers share.
+
+    Never fails: `Loaders.problems` and `NetworkBoot.trouble` tell what is missing.
+    """
     pxe = config.pxe
     loaders = Loaders(directory=pxe.loader_dir, by_name={}, usual={})
     if pxe.enabled:
@@ -134,7 +141,10 @@ def open_network_boot(config: Config) -> NetworkBoot:
 
 
 def find_address(pxe: PxeSection) -> tuple[IPv4Interface | None, int, str]:
-    """provd's address on the provisioning LAN and the index of the interface, or else what is missing."""
+    """Return provd's address on the provisioning LAN, the index of its interface, and an empty text.
+
+    If it has none, returns None, 0 and what is missing.
+    """
     name, subnet = pxe.lan
     try:
         interface = interfaces.find(name)
@@ -152,7 +162,7 @@ async def serve(
 ) -> None:
     """Serve DHCP and TFTP until cancelled, whenever the interface has an address in `pxe.subnet`.
 
-    `started`: they run, or `boot.trouble` tells why not.
+    Reports `started` when the servers run, or `boot.trouble` tells why not.
     """
     started = trio.Event()
 
@@ -248,7 +258,7 @@ async def open_servers(
 
 
 def url_at(server: ServerSection, address: IPv4Address) -> str:
-    """The daemon's base URL for machines on the LAN of `address`; `public_url` if it does not listen there.
+    """Return provd's base URL on the LAN of `address`, or `public_url` if it does not listen there.
 
     Uses the address, because firmware may have no DNS server.
     """
@@ -258,7 +268,7 @@ def url_at(server: ServerSection, address: IPv4Address) -> str:
 
 
 def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: str, read: Read) -> None:
-    """Count a finished TFTP transfer, and report it unless it was a size probe.
+    """Count a finished TFTP transfer, and report it as a boot step unless it was a size probe.
 
     OVMF asks for the size first, then aborts.
     """
@@ -277,6 +287,7 @@ def report_read(boot: NetworkBoot, heard: Callable[[Contact], None], base_url: s
 
 
 def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], payload: bytes) -> None:
+    """Add a TFTP datagram to the packet capture of the machine at the other end, if its MAC is known."""
     ours = str(boot.address.ip) if boot.address is not None else ""
     mac = boot.mac_of(target[0] if source[0] == ours else source[0])
     if mac is not None:
@@ -284,7 +295,7 @@ def record(boot: NetworkBoot, source: tuple[str, int], target: tuple[str, int], 
 
 
 def report_download(fleet: Fleet, heard: Callable[[Contact], None], progress: Progress) -> None:
-    """Report a finished or interrupted download of an installer file."""
+    """Report a finished or interrupted download of an installer file as a boot step of its host."""
     try:
         mac = fleet.host(HostId(progress.host_id)).mac
     except NotFound:
@@ -305,7 +316,7 @@ def report_download(fleet: Fleet, heard: Callable[[Contact], None], progress: Pr
 
 
 def amount(size: int, seconds: float | None = None) -> str:
-    """`275 KiB in 0.4 s`, `1.7 GiB in 18 s (96 MiB/s)`."""
+    """Format a size with optional duration and speed: `275 KiB in 0.4 s`, `1.7 GiB in 18 s (96 MiB/s)`."""
     text = wording.size(size)
     if not seconds:
         return text

@@ -18,11 +18,14 @@ from provd.baremetal.pxe.udp import checksum
 from provd.domain.hosts import Mac
 
 PACKETS = 128
-"""Per machine. A network boot takes about 30 packets, file contents not counted."""
+"""The packets to keep per machine. A PXE boot takes about 30 packets, file contents not counted."""
 OCTETS = 64 * 1024
 """Payload bytes per machine."""
 MACHINES = 512
-"""MACs can be forged. With `OCTETS` this limits the recorder to 32 MiB."""
+"""The most machines to record, because MACs can be forged.
+
+With `OCTETS` this limits the recorder to 32 MiB.
+"""
 
 LONGEST_PAYLOAD = 65_535 - 28
 """The largest UDP payload in an IPv4 packet (RFC 791 §3.1, RFC 768)."""
@@ -75,27 +78,28 @@ class PacketRecorder:
             self._rings.popitem(last=False)
 
     def macs(self) -> list[Mac]:
-        """The machines with packets, most recent last."""
+        """Return the MACs of the machines with recorded packets, most recent last."""
         return list(self._rings)
 
     def count(self, mac: Mac) -> int:
-        """The number of recorded packets."""
+        """Return the number of recorded packets of a machine."""
         return len(self._rings[mac].packets) if mac in self._rings else 0
 
     def pcap(self, mac: Mac) -> bytes:
-        """The packets as a pcap file; without packets if none were recorded."""
+        """Return a machine's recorded packets as a pcap file, which has only a header if there are none."""
         ring = self._rings.get(mac, PacketRing())
         return FILE_HEADER + b"".join(map(build_record, ring.packets))
 
 
 def build_record(packet: Packet) -> bytes:
+    """Encode a packet as a pcap record: time and length, followed by the rebuilt IPv4 datagram."""
     seconds, nanoseconds = divmod(packet.at, 1_000_000_000)
     datagram = build_datagram(packet.source, packet.target, packet.payload)
     return RECORD_HEADER.pack(seconds, nanoseconds // 1000, len(datagram), len(datagram)) + datagram
 
 
 def build_datagram(source: Endpoint, target: Endpoint, payload: bytes) -> bytes:
-    """An IPv4 packet with a UDP datagram. The UDP checksum is 0, which means "none" (RFC 768)."""
+    """Build an IPv4 packet with a UDP datagram. The UDP checksum is 0, which means "none" (RFC 768)."""
     udp = UDP_HEADER.pack(source[1], target[1], UDP_HEADER.size + len(payload), 0) + payload
     length = IP_HEADER.size + len(udp)
     addresses = IPv4Address(source[0]).packed, IPv4Address(target[0]).packed

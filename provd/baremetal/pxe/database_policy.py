@@ -37,8 +37,12 @@ class HostBootPolicy:
         """Machines that have downloaded iPXE, but not run it. Secure Boot may have refused it."""
 
     def policy(self, mac: Mac) -> Policy:
+        """Return what the machine with this MAC may boot, and with which boot loader.
+
+        `boots` is None for an unregistered MAC, and `NOTHING` while the database is unavailable.
+        """
         if mac == PROBE_MAC:
-            # `provd doctor` looks for DHCP servers and expects an answer from provd.
+            # `provd doctor` probes for DHCP servers and expects an answer from provd.
             return Policy(boots=Boots.LOCAL_DISK)
         try:
             found = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [mac]))
@@ -56,7 +60,11 @@ class HostBootPolicy:
         )
 
     def _needs_shim(self, host: Host) -> bool:
-        """Whether Secure Boot is on, or may be on at the first installation. Otherwise iPXE is faster."""
+        """Whether the host needs shim, because Secure Boot is or may be on. Otherwise iPXE is faster.
+
+        It may be on if the machine has downloaded iPXE without running it, or at its first installation or
+        inspection.
+        """
         if self._not_started.exhausted(host.mac):
             return True
         test = self._fleet.store.read(lambda db: selftests.of_machine(db, host.mac)) if host.is_test else None
@@ -72,7 +80,11 @@ class HostBootPolicy:
         return reported.hardware.secure_boot
 
     def heard(self, contact: Contact) -> None:
-        """With `pxe.unknown: ignore`, contacts from unregistered machines are dropped."""
+        """Count a machine's downloads of iPXE to detect boot loops and Secure Boot, and pass the contact on.
+
+        Contacts of provd's own DHCP probe are dropped. With `pxe.unknown: ignore`, those of unregistered
+        machines are not passed on.
+        """
         if contact.mac == PROBE_MAC:
             return
         if contact.hop is Hop.LOADER:

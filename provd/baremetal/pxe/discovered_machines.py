@@ -31,9 +31,9 @@ class DiscoveredMachines:
     def __init__(self, fleet: Fleet) -> None:
         self._fleet = fleet
         self._heard: OrderedDict[Mac, Sighting] = OrderedDict()
-        """Not written yet, ordered by last contact."""
+        """The batch that is not written yet, ordered by last contact."""
         self._lines = RateLimit(burst=60, seconds=60)
-        """Of the activity log. The list of machines is always up to date."""
+        """Limits the rows in the activity log. The list of machines is always up to date."""
         self._change_signal = ChangeSignal()
 
     def sighted(self, mac: Mac, address: str, via: str, firmware: str = "", label: str = "") -> None:
@@ -54,7 +54,10 @@ class DiscoveredMachines:
         self._change_signal.notify()
 
     async def write(self) -> bool:
-        """Write the batch. False: the database is unavailable, and the batch is kept."""
+        """Write the batch of unregistered machines to the database, and log the new ones.
+
+        Returns False if the database is unavailable. The batch is then kept.
+        """
         heard, self._heard = self._heard, OrderedDict()
 
         silent = self._lines.exhausted()
@@ -80,7 +83,7 @@ class DiscoveredMachines:
         return written
 
     async def serve(self) -> None:
-        """Write until cancelled."""
+        """Write each batch of unregistered machines to the database after a short pause, until cancelled."""
         available = True
         while True:
             changed = self._change_signal.next()
@@ -91,7 +94,8 @@ class DiscoveredMachines:
 
 
 def describe(new: Sequence[Sighting]) -> str:
+    """Return the activity message about new unknown machines: details for one, the first MACs for more."""
     if len(new) == 1:
         return f"unknown machine {new[0].mac} at {new[0].address}: {new[0].via}"
-    named = ", ".join(str(one.mac) for one in new[:NAMED])
+    named = ", ".join(str(sighting.mac) for sighting in new[:NAMED])
     return f"{len(new)} unknown machines: {named}{' and others' if len(new) > NAMED else ''}"

@@ -27,7 +27,7 @@ class Interface:
     index: int
     """The interface index, as in IP_PKTINFO."""
     up: bool
-    """Up and with a carrier (IFF_UP and IFF_RUNNING)."""
+    """Whether it is up and has a carrier (IFF_UP and IFF_RUNNING)."""
     loopback: bool = False
     mac: str = ""
     """Empty if the interface has no 6-byte address."""
@@ -36,12 +36,12 @@ class Interface:
 
 
 def interfaces() -> Sequence[Interface]:
-    """All interfaces. Raises `OSError` if the kernel cannot list them."""
+    """Return all network interfaces of this machine. Raises `OSError` if the kernel cannot list them."""
     addresses = psutil.net_if_addrs()
     found = []
     for index, name in socket.if_nameindex():
         known, flags = addresses.get(name, []), flags_of(name)
-        links = [each.address for each in known if each.family == socket.AF_PACKET]
+        links = [entry.address for entry in known if entry.family == socket.AF_PACKET]
         found.append(
             Interface(
                 name=name,
@@ -50,9 +50,9 @@ def interfaces() -> Sequence[Interface]:
                 loopback=bool(flags & LOOPBACK),
                 mac=links[0].lower() if links and len(links[0]) == 17 else "",
                 addresses=tuple(
-                    IPv4Interface(f"{each.address}/{each.netmask or 32}")
-                    for each in known
-                    if each.family == socket.AF_INET
+                    IPv4Interface(f"{entry.address}/{entry.netmask or 32}")
+                    for entry in known
+                    if entry.family == socket.AF_INET
                 ),
             )
         )
@@ -60,7 +60,7 @@ def interfaces() -> Sequence[Interface]:
 
 
 def flags_of(name: str) -> int:
-    """The kernel's IFF_ flags; 0 for an interface that no longer exists.
+    """Return the kernel's IFF_ flags of an interface, or 0 if it has disappeared.
 
     psutil reads /proc/net/dev first, which systemd's ProcSubset=pid hides.
     """
@@ -73,23 +73,25 @@ def flags_of(name: str) -> int:
 
 
 def find(name: str) -> Interface:
-    """The interface with this name. Raises `ConfigError` with the available names if there is none."""
+    """Return the interface with this name. Raises `ConfigError` with the available names if there is none."""
     everything = interfaces()
-    for each in everything:
-        if each.name == name:
-            return each
-    others = ", ".join(each.name for each in everything if not each.loopback) or "only loopback"
+    for interface in everything:
+        if interface.name == name:
+            return interface
+    others = (
+        ", ".join(interface.name for interface in everything if not interface.loopback) or "only loopback"
+    )
     raise ConfigError(f"network interface {name!r} not found. Set pxe.interface to one of: {others}")
 
 
 def address_in(interface: Interface, subnet: IPv4Network) -> IPv4Interface:
-    """The first address of the interface in `subnet`, with its own prefix.
+    """Return the first address of the interface in `subnet`, with its own prefix.
 
     Raises `ConfigError` if there is none.
     """
-    for each in interface.addresses:
-        if each.ip in subnet:
-            return each
+    for address in interface.addresses:
+        if address.ip in subnet:
+            return address
     known = ", ".join(map(str, interface.addresses)) or "none"
     raise ConfigError(
         f"interface {interface.name} has no IPv4 address in pxe.subnet {subnet}. Its addresses: {known}"
@@ -98,7 +100,7 @@ def address_in(interface: Interface, subnet: IPv4Network) -> IPv4Interface:
 
 @contextmanager
 def changes() -> Iterator[Callable[[], Awaitable[None]]]:
-    """Yields a function that waits until interfaces or addresses have changed since its last call."""
+    """Yield a function that waits until interfaces or addresses have changed since its last call."""
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as notifications:
         notifications.setblocking(False)
         notifications.bind((0, RTMGRP_LINK | RTMGRP_IPV4_IFADDR))
@@ -114,7 +116,7 @@ def changes() -> Iterator[Callable[[], Awaitable[None]]]:
 
 
 def broadcast_of(address: IPv4Interface) -> IPv4Address:
-    """The broadcast address of the LAN; 255.255.255.255 for /31 and /32, which have none."""
+    """Return the broadcast address of the LAN, or 255.255.255.255 for /31 and /32, which have none."""
     if address.network.prefixlen > 30:
         return IPv4Address("255.255.255.255")
     return address.network.broadcast_address

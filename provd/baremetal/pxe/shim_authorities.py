@@ -6,14 +6,16 @@ CA_2011, CA_2023 = "Microsoft Corporation UEFI CA 2011", "Microsoft UEFI CA 2023
 
 
 def find_authorities(signatures: bytes) -> tuple[str, ...]:
-    """Those that the certificate table of a UEFI program names. Only the firmware verifies signatures.
+    """Return Microsoft's UEFI certificate authorities whose names occur in a program's certificate table.
 
-    DER stores a name after its length. A parser for certificates would cost the idle daemon megabytes.
+    Only the firmware verifies signatures. DER stores a name after its length. A parser for certificates would
+    cost the idle daemon megabytes.
     """
     return tuple(name for name in (CA_2011, CA_2023) if bytes([len(name)]) + name.encode() in signatures)
 
 
 def describe_authorities(found: Collection[str]) -> str:
+    """Return a text that says which of Microsoft's authorities signed shim, with advice if only one did."""
     if CA_2011 in found and CA_2023 in found:
         return f"shim is signed by {CA_2011} and {CA_2023}."
     if CA_2011 in found:

@@ -1,4 +1,4 @@
-"""Finds shim and GRUB for Secure Boot: on the default image's ISO, otherwise on a cluster member."""
+"""Finds shim and GRUB for Secure Boot: on the default image's ISO, otherwise on a cluster node."""
 
 import logging
 from collections.abc import Awaitable, Callable
@@ -19,7 +19,7 @@ RETRY_SECONDS = 3600.0
 COPY_SECONDS = 60.0
 
 ReadFile = Callable[[str], Awaitable[bytes]]
-"""Reads a file of any cluster member. Raises `ClusterFailed`."""
+"""Reads a file of any cluster node. Raises `ClusterFailed`."""
 
 
 @frozen(kw_only=True)
@@ -30,7 +30,10 @@ class ShimFinder:
     read_file: ReadFile
 
     async def serve(self) -> None:
-        """Serve shim and GRUB of the default image until cancelled."""
+        """Keep the boot servers supplied with shim and GRUB of the default image, until cancelled.
+
+        If provd has none, it tries to copy them from a cluster node, at most once an hour for an image.
+        """
         used, retry_at = "", 0.0
         while True:
             changed = self.fleet.change_signal.next()
@@ -45,11 +48,11 @@ class ShimFinder:
             await changed.wait()
 
     async def _copy_from_node(self, image: Path) -> None:
-        """Copy both into the directory of an image."""
+        """Copy shim and GRUB from a cluster node into the directory of an image. A failure is only logged."""
         try:
             with trio.fail_after(COPY_SECONDS):
-                found = {name: await self.read_file(path[1:]) for name, (_, path) in SOURCES.items()}
-            for name, content in found.items():
+                loaders = {name: await self.read_file(path[1:]) for name, (_, path) in SOURCES.items()}
+            for name, content in loaders.items():
                 (image / name).write_bytes(content)
         except (ClusterFailed, OSError, trio.TooSlowError) as exc:
             log.info("no shim and GRUB for Secure Boot from a cluster node: %s", str(exc) or "too slow")

@@ -1,4 +1,4 @@
-"""Starts the machine of a rebuild, so that it boots from the network, and helps it once if it hangs.
+"""Starts the machine of a rebuild so that it PXE-boots, and resets it once if it hangs.
 
 Only a contact of the machine counts as success: some BMCs accept commands and ignore them. Until it comes,
 provd tries one power driver after the other.
@@ -27,7 +27,7 @@ from provd.store import activity, operations
 from provd.store.database import Db
 
 CONTACT_SECONDS = 5 * 60.0
-"""The firmware of a server can take minutes until it boots."""
+"""How long to wait for the first contact. The firmware of a server can take minutes until it boots."""
 HANG_SECONDS = 3 * 60.0
 """How long to wait after a missing step: firmware and iPXE first try again by themselves."""
 UNLOCK_SECONDS = (0.0, 3.0, 7.0)
@@ -40,7 +40,10 @@ class NetworkStart:
     trail: BootTrail
 
     async def run(self, host_id: HostId) -> None:
-        """Returns at the machine's first contact, or when no driver is left."""
+        """Switch on or reset the host for a PXE boot.
+
+        Returns at its first contact, or when no power driver is left.
+        """
         starting = self.power.fleet.starting
         starting.add(host_id)
         try:
@@ -49,6 +52,11 @@ class NetworkStart:
             starting.discard(host_id)
 
     async def _start(self, host_id: HostId) -> None:
+        """Try each power driver to start the host for a PXE boot, until the machine contacts provd.
+
+        If the operation has already rebooted or switched the host, it first waits for that boot. If no driver
+        leads to a contact, it resets the machine once.
+        """
         began, host = trio.current_time(), self.power.fleet.host(host_id)
         if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
             with trio.move_on_after(CONTACT_SECONDS):
@@ -85,14 +93,17 @@ class NetworkStart:
         await self._reset_once(host)
 
     async def _warn_unless_confirmed(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
-        """The machine keeps its time to boot, because the state that a driver reports can be wrong."""
+        """Log a warning if the driver does not report the power state that should follow `action`.
+
+        The machine keeps its time to boot, because the state that a driver reports can be wrong.
+        """
         try:
             await self.power.confirm(host, driver, action)
         except PowerFailed as exc:
             await self.power.note(host, str(exc), Level.WARNING)
 
     async def _prepare_network_boot(self, host: Host, driver: PowerDriver) -> bool:
-        """Returns whether the boot device is locked.
+        """Select PXE boot for the next start. Returns True if that fails because the boot device is locked.
 
         Other failures are only logged: the firmware may try the network first anyway.
         """
@@ -107,7 +118,10 @@ class NetworkStart:
         return False
 
     async def _send(self, host: Host, driver: PowerDriver, action: PowerAction, *, is_locked: bool) -> None:
-        """Start the machine. A locked boot device is set while the machine is off."""
+        """Switch on or reset the machine.
+
+        If its boot device is locked, select PXE boot first, while it is off.
+        """
         if not is_locked:
             await self.power.send(host, driver, action)
             return
@@ -124,13 +138,13 @@ class NetworkStart:
     # --- machines that hang ---
 
     async def watch(self) -> None:
-        """Reset machines that stop during their network boot, until cancelled."""
+        """Reset machines that stop during their PXE boot, until cancelled."""
         async with trio.open_nursery() as nursery:
             async for host in self.trail.stopped:
                 nursery.start_soon(self.recover, host)
 
     async def recover(self, host: Host) -> None:
-        """Reset it, unless it goes on by itself."""
+        """Wait `HANG_SECONDS` for a stalled PXE boot to continue, and otherwise reset the machine once."""
         since = trio.current_time()
         with trio.move_on_after(HANG_SECONDS):
             await self.trail.wait_contact(host.mac, since)
@@ -138,7 +152,10 @@ class NetworkStart:
         await self._reset_once(host)
 
     async def _reset_once(self, host: Host) -> None:
-        """At most once in an operation, and never after the installer has its answer file."""
+        """Reset a machine that hangs in its PXE boot, if it has a power driver.
+
+        That happens at most once in an operation, and never after the installer has its answer file.
+        """
         fleet = self.power.fleet
         if not self.power.drivers(host) or self._was_logged(host, Event.HOST_RESET_AFTER_HANG):
             return
@@ -152,7 +169,7 @@ class NetworkStart:
             fleet.resetting.discard(host.id)
 
     def _was_logged(self, host: Host, *events: Event) -> bool:
-        """Whether the running operation has logged one of these events."""
+        """Whether the host's running operation has logged one of these events."""
 
         def read(db: Db) -> bool:
             operation = operations.active_on(db, host.id)
@@ -161,6 +178,7 @@ class NetworkStart:
         return self.power.fleet.store.read(read)
 
     async def _reset(self, host: Host) -> None:
+        """Reset the machine for a PXE boot with the first working driver that does not report it off."""
         for driver in self.power.drivers(host):
             try:
                 if await self.power.state(host, driver) is PowerState.OFF:

@@ -32,7 +32,7 @@ LARGEST_QUEUE = 1 << 20
 class Datagram:
     data: bytes
     whole: bool
-    """False: truncated at the limit given to `receive`."""
+    """Whether `data` is complete. False if it was truncated at the limit given to `receive`."""
     peer: tuple[str, int]
     local: IPv4Address
     """Our address for this client. For a broadcast: that of the receiving interface."""
@@ -49,7 +49,7 @@ async def open_udp(
     broadcast: bool = False,
     share: bool = False,
 ) -> trio.socket.SocketType:
-    """A bound IPv4 socket that reports where its datagrams arrive. The caller closes it.
+    """Open a bound UDP socket for IPv4 that reports where its datagrams arrive. The caller closes it.
 
     `interface` restricts the socket to one interface (SO_BINDTODEVICE; it needs no capability since Linux
     5.7). `share` lets others bind the same port, if they ask for it too (SO_REUSEADDR).
@@ -72,7 +72,10 @@ async def open_udp(
 
 
 def prepare(sock: trio.socket.SocketType, *, broadcast: bool) -> None:
-    """Set the socket options described in `open_udp`. Raises OSError."""
+    """Set the options of a boot server's socket: packet info, receive buffer, no DF bit, priority, broadcast.
+
+    `open_udp` gives the reasons. Raises OSError.
+    """
     if broadcast:
         sock.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_BROADCAST, 1)
     sock.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_RCVBUF, LARGEST_QUEUE)
@@ -82,7 +85,7 @@ def prepare(sock: trio.socket.SocketType, *, broadcast: bool) -> None:
 
 
 async def receive(sock: trio.socket.SocketType, limit: int) -> Datagram:
-    """The next datagram, truncated to `limit` bytes.
+    """Wait for the next datagram, and return it truncated to `limit` bytes.
 
     Raises OSError, but not for ICMP errors about earlier replies: the socket is not connected.
     """
@@ -108,7 +111,10 @@ def arrived(data: bytes, ancillary: Sequence[tuple[int, int, bytes]], flags: int
 
 @lru_cache
 def address(packed: bytes) -> IPv4Address:
-    """Cached: a network boot sends thousands of datagrams from few addresses."""
+    """Convert four bytes to an IPv4 address.
+
+    Cached: a PXE boot sends thousands of datagrams from few addresses.
+    """
     return IPv4Address(packed)
 
 
@@ -129,7 +135,7 @@ async def send(
 
 
 def checksum(content: bytes) -> int:
-    """The Internet checksum (RFC 1071)."""
+    """Return the Internet checksum (RFC 1071)."""
     padded = content + b"\0" * (len(content) % 2)
     total: int = sum(struct.unpack(f"!{len(padded) // 2}H", padded))
     while total > 0xFFFF:
@@ -138,6 +144,6 @@ def checksum(content: bytes) -> int:
 
 
 def leaving(source: IPv4Address, ifindex: int) -> list[tuple[int, int, bytes]]:
-    """The ancillary data for sendmsg that selects the source address and interface."""
+    """Return the ancillary data for sendmsg that selects the source address and interface."""
     info = PACKET_INFO.pack(ifindex, source.packed, NOWHERE.packed)
     return [(stdlib.IPPROTO_IP, IP_PKTINFO, info)]

@@ -21,14 +21,20 @@ from provd.domain.hosts import Mac
 SMALLEST = 240
 """Bytes of the header with its magic number (RFC 2131 §3)."""
 LARGEST = 1500
-"""Above the size of an Ethernet frame."""
+"""The largest request in bytes, above the size of an Ethernet frame."""
 SMALLEST_REPLY = 300
-"""Boot ROMs drop shorter ones (BOOTP with its 64-byte vendor area, RFC 951 §3)."""
+"""The smallest reply in bytes.
+
+Boot ROMs drop shorter ones (BOOTP with its 64-byte vendor area, RFC 951 §3).
+"""
 IP_AND_UDP = 28
 SMALLEST_LIMIT = 576
 """The IP datagram that every client takes (RFC 2132 §9.10)."""
 LARGEST_LIMIT = 1500
-"""Many boot ROMs cannot receive fragments, whatever size they announce."""
+"""The largest IP datagram of a reply.
+
+Many boot ROMs cannot receive fragments, whatever size they announce.
+"""
 LONGEST_FILE = 127
 """Bytes in the header field, without the NUL. Longer names go into option 67."""
 
@@ -54,7 +60,8 @@ MACHINE_ID = 97
 IPXE = 175
 
 OVERLOADED = {1: ("file",), 2: ("sname",), 3: ("file", "sname")}
-"""RFC 2132 §9.3, in the order in which RFC 2131 §4.1 has them read."""
+"""The header fields with options, by the value of option 52 (RFC 2132 §9.3), in the order of RFC 2131 §4.1.
+"""
 
 
 class MessageType(IntEnum):
@@ -82,7 +89,7 @@ class Request:
     chaddr: bytes
     """The whole header field, echoed in the reply: the MAC and ten more bytes."""
     message_type: int
-    """0: a BOOTP request without this option."""
+    """Option 53. 0 for a BOOTP request without this option."""
     architectures: tuple[int, ...]
     """Option 93, RFC 4578 §2.1."""
     vendor_class: bytes
@@ -185,12 +192,14 @@ def collect_options(area: bytes, options: dict[int, bytes]) -> None:
 
 
 def _number(value: bytes, code: int) -> int:
+    """Return the value of the one-byte DHCP option `code`. Raises `BadPacket` for another length."""
     if len(value) != 1:
         raise BadPacket(f"option {code} must have 1 byte, not {len(value)}")
     return value[0]
 
 
 def _address(value: bytes, code: int) -> IPv4Address:
+    """Return the IPv4 address in the DHCP option `code`. Raises `BadPacket` unless it has four bytes."""
     if len(value) != 4:
         raise BadPacket(f"option {code} must have 4 bytes, not {len(value)}")
     return IPv4Address(value)
@@ -198,6 +207,7 @@ def _address(value: bytes, code: int) -> IPv4Address:
 
 @lru_cache
 def _architectures(value: bytes) -> tuple[int, ...]:
+    """Parse option 93 into its 16-bit client architecture numbers. Raises `BadPacket` if it is malformed."""
     if not value or len(value) % 2:
         raise BadPacket(f"option {ARCHITECTURES} is not a list of architectures: {len(value)} bytes")
     return struct.unpack(f"!{len(value) // 2}H", value)
@@ -205,7 +215,10 @@ def _architectures(value: bytes) -> tuple[int, ...]:
 
 @lru_cache
 def _user_classes(value: bytes) -> tuple[bytes, ...]:
-    """Each has a length prefix (RFC 3004 §4), except the single one of iPXE."""
+    """Split option 77 into its user classes, each of which has a length prefix (RFC 3004 §4).
+
+    A value without valid prefixes, as iPXE sends it, is a single class.
+    """
     classes, at = [], 0
     while at < len(value):
         after = at + 1 + value[at]
@@ -218,6 +231,7 @@ def _user_classes(value: bytes) -> tuple[bytes, ...]:
 
 @lru_cache
 def _features(value: bytes) -> frozenset[int]:
+    """Return the codes of the iPXE features that are switched on in option 175. Empty if it is malformed."""
     features: dict[int, bytes] = {}
     try:
         collect_options(value, features)
@@ -256,7 +270,7 @@ def build(reply: Reply) -> bytes:
 def _template(
     message_type: MessageType, server: IPv4Address, vendor_class: bytes, vendor: bytes, ipxe: bytes
 ) -> bytes:
-    """The common part of all replies of one kind, without the END option."""
+    """Build the common part of all DHCP replies of one kind, without the END option."""
     from provd.baremetal.pxe.dhcp.scapy_layers import BOOTP, DHCP
 
     options: list[tuple[int, bytes]] = [
@@ -281,7 +295,7 @@ def _template(
 
 
 def _option(code: int, value: bytes) -> bytes:
-    """An option, split if longer than 255 bytes (RFC 3396 §6); nothing if it has no value."""
+    """Encode a DHCP option, split if longer than 255 bytes (RFC 3396 §6). Empty if it has no value."""
     if not value:
         return b""
     if len(value) <= 255:

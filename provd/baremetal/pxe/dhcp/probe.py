@@ -95,7 +95,7 @@ class Server:
 
 
 def build_discover(architecture: int, xid: int) -> bytes:
-    """The first broadcast of firmware with this architecture (option 93, RFC 4578 §2)."""
+    """Build the DHCPDISCOVER that firmware with this architecture would send (option 93, RFC 4578 §2)."""
     name = "HTTPClient" if FIRMWARES[architecture].via is Via.HTTP else "PXEClient"
     undi = (1, 3, 16) if architecture else (1, 2, 1)
     options = {
@@ -117,7 +117,7 @@ def build_discover(architecture: int, xid: int) -> bytes:
 
 
 def parse_offer(data: bytes) -> Offer:
-    """Raises `BadPacket` for anything but a DHCPOFFER to the probe."""
+    """Parse a DHCPOFFER that answers the probe. Raises `BadPacket` for anything else."""
     if len(data) < HEADER.size:
         raise BadPacket("too short for DHCP")
     op, _, _, _, xid, _, _, _, yiaddr, siaddr, _, chaddr, sname, file, magic = HEADER.unpack_from(data)
@@ -148,9 +148,9 @@ def parse_offer(data: bytes) -> Offer:
 
 
 def text(raw: bytes) -> str:
-    """The text up to the first NUL, safe to print: any machine on the LAN may have sent it."""
+    """Decode a field up to its first NUL, with `?` for unprintable bytes: any machine may have sent it."""
     known = raw.partition(b"\0")[0].decode("ascii", "replace")[:255]
-    return "".join(each if each.isascii() and each.isprintable() else "?" for each in known)
+    return "".join(char if char.isascii() and char.isprintable() else "?" for char in known)
 
 
 # --- the wire -------------------------------------------------------------------------------------
@@ -174,14 +174,18 @@ async def ask(interface: Interface, seconds: float) -> Sequence[Server]:
                         await udp.send(sock, packet, SERVER, ifindex=interface.index)
                 await trio.sleep(seconds / 2)
             nursery.cancel_scope.cancel()
-    ours = {each.ip: interface.mac for each in interface.addresses}
-    known = Neighbours()
-    return by_server(heard, lambda source: ours.get(source) or str(known.mac_of(source) or ""))
+    ours = {address.ip: interface.mac for address in interface.addresses}
+    neighbours = Neighbours()
+    return by_server(heard, lambda source: ours.get(source) or str(neighbours.mac_of(source) or ""))
 
 
 async def listen(
     sock: trio.socket.SocketType, interface: Interface, heard: list[tuple[IPv4Address, Offer]]
 ) -> None:
+    """Append each DHCP offer to the probe, with its sender, to `heard`, until `MOST_OFFERS` or cancelled.
+
+    Sends an empty datagram to each new server, so that the kernel learns its MAC.
+    """
     while len(heard) < MOST_OFFERS:
         datagram = await udp.receive(sock, LARGEST)
         try:
@@ -204,5 +208,5 @@ def by_server(
     for source, offer in dict.fromkeys(heard):
         offers.setdefault(source, []).append(offer)
     return tuple(
-        Server(source=source, mac=mac_of(source), offers=tuple(found)) for source, found in offers.items()
+        Server(source=source, mac=mac_of(source), offers=tuple(sent)) for source, sent in offers.items()
     )

@@ -36,7 +36,10 @@ ANSWERED: Mapping[tuple[DhcpPort, int], MessageType] = {
     (DhcpPort.DHCP, MessageType.DISCOVER): MessageType.OFFER,
     (DhcpPort.BOOT_SERVER, MessageType.REQUEST): MessageType.ACK,
 }
-"""All other messages belong to the DHCP server of the LAN: a second ACK would break its lease."""
+"""The reply for each port and request.
+
+All other messages belong to the DHCP server of the LAN: a second ACK would break its lease.
+"""
 
 VENDOR_CLASSES: Mapping[bytes, Via] = {b"PXEClient": Via.TFTP, b"HTTPClient": Via.HTTP}
 """Prefix of option 60. The reply must repeat it, or EDK2 drops the reply."""
@@ -57,12 +60,14 @@ HTTP, BZIMAGE, EFI = 0x13, 0x18, 0x24
 BOOT_LOOP = "iPXE boot loop: it loaded iPXE three times and never requested its script"
 
 RASPBERRY_PI = frozenset({"28:cd:c1", "2c:cf:67", "b8:27:eb", "d8:3a:dd", "dc:a6:32", "e4:5f:01"})
-"""MAC prefixes. The boot ROM identifies itself as a BIOS PC."""
+"""The MAC prefixes of the Raspberry Pi, whose boot ROM identifies itself as a BIOS PC."""
 PC_BIOS = FIRMWARES[0]
 
 
 @frozen(kw_only=True)
 class Arrival:
+    """Where a DHCP packet arrived, and from whom."""
+
     dhcp_port: DhcpPort
     local: IPv4Address
     """Our address for this client, named in the reply."""
@@ -90,6 +95,8 @@ class Directions:
 
 @frozen(kw_only=True)
 class Answer:
+    """The decision to reply: the reply, its destination, and the boot step to record."""
+
     reply: Reply
     target: tuple[str, int]
     contact: Contact
@@ -97,12 +104,14 @@ class Answer:
 
 @frozen(kw_only=True)
 class NoReply:
+    """The decision not to reply to a packet."""
+
     reason: str
-    """For the log."""
+    """The reason for the log."""
     contact: Contact | None = None
-    """Shown to the operator. None for requests that are not meant for provd."""
+    """The boot step that is shown to the operator. None for requests that are not meant for provd."""
     warning: bool = False
-    """The operator has to fix something."""
+    """Whether the operator has to fix something."""
 
 
 @frozen(kw_only=True)
@@ -111,12 +120,12 @@ class ClientInfo:
 
     via: Via
     firmware: Firmware | None
-    """None: no iPXE build exists for it."""
+    """The client's firmware. None if no iPXE build exists for it."""
     ipxe: bool
     pi_or_pc: bool
-    """A BIOS PC or a Raspberry Pi: both identify as BIOS."""
+    """Whether it is a BIOS PC or a Raspberry Pi: both identify as BIOS."""
     name: str
-    """For messages."""
+    """Its description in messages."""
 
 
 @frozen(kw_only=True)
@@ -130,9 +139,11 @@ class PxeRequest:
 
     @property
     def is_pi(self) -> bool:
+        """Whether the client is a Raspberry Pi: it identifies as BIOS and has a MAC prefix of the Pi."""
         return self.client.pi_or_pc and str(self.request.mac)[:8] in RASPBERRY_PI
 
     def contact(self, outcome: str) -> Contact:
+        """Return the boot step to record for this request, with a message that ends in `outcome`."""
         ipxe, port, ciaddr = self.client.ipxe, self.arrival.dhcp_port, self.request.ciaddr
         question = "its script" if ipxe else QUESTIONS[port]
         return Contact(
@@ -145,11 +156,15 @@ class PxeRequest:
         )
 
     def no_reply(self, reason: str, *, warning: bool = False) -> NoReply:
+        """Return the decision to ignore this request, with a boot step that shows the operator why."""
         return NoReply(reason=reason, contact=self.contact(f"got no reply: {reason}"), warning=warning)
 
 
 def uuid_of(machine_id: bytes) -> str:
-    """The UUID in option 97, in the byte order of SMBIOS. Empty if there is none (RFC 4578 §2.3)."""
+    """Return the machine's UUID in DHCP option 97, read in the byte order of SMBIOS.
+
+    Empty if there is none (RFC 4578 §2.3).
+    """
     return str(UUID(bytes_le=machine_id[1:])) if len(machine_id) == 17 and machine_id[0] == 0 else ""
 
 
@@ -162,7 +177,10 @@ def decide(
     unknown: Unknown,
     ports: Ports,
 ) -> Answer | NoReply:
-    """Decide how to reply to one packet. `policy_of` is called for PXE clients only."""
+    """Decide how to reply to a DHCP packet: with a boot loader, with iPXE's script URL, or not at all.
+
+    `policy_of` is called for PXE clients only.
+    """
     client = client_info(request)
     if client is None:
         return NoReply(reason="not a PXE client")
@@ -196,7 +214,7 @@ def decide(
 
 
 def reason_to_ignore(policy: Policy, unknown: Unknown) -> str:
-    """Why a machine gets no reply at all; empty if it gets one."""
+    """Return why a machine with this boot policy gets no DHCP reply at all. Empty if it gets one."""
     if policy.boots is None:
         return "" if unknown is Unknown.MENU else "the MAC is not registered"
     if policy.boots is Boots.NOTHING:
@@ -220,10 +238,11 @@ def _client_info(
     user_classes: tuple[bytes, ...],
     features: frozenset[int],
 ) -> ClientInfo | None:
-    """Cached: many machines are of few types.
+    """Identify a client's firmware, and whether it runs iPXE, from DHCP options. None: not a PXE client.
 
-    iPXE is recognized by its name or its features. The iPXE in VirtualBox and in some network cards has
-    neither, lacks commands that our scripts use, and therefore gets a full build first.
+    Cached, because many machines are of few types. iPXE is recognized by its name or its features. The iPXE
+    in VirtualBox and in some NICs has neither, lacks commands that our scripts use, and therefore gets a full
+    build first.
     """
     via = next((via for word, via in VENDOR_CLASSES.items() if vendor_class.startswith(word)), None)
     if via is None:
@@ -243,12 +262,13 @@ def _client_info(
 
 
 def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str, outcome: str) -> Answer:
+    """Build the proxy DHCP reply that names `file` as the boot file, with its destination and boot step."""
     request, arrival = pxe_request.request, pxe_request.arrival
     offer = arrival.dhcp_port is DhcpPort.DHCP
     # iPXE accepts only PXEClient in the offer of a proxy, whatever it sent itself (dhcp.c).
     ipxe = pxe_request.client.ipxe
     http = pxe_request.client.via is Via.HTTP and not ipxe
-    straight = offer and not http and policy.discovery is Discovery.OFFER
+    skips_discovery = offer and not http and policy.discovery is Discovery.OFFER
     reply = Reply(
         message_type=pxe_request.answered_with,
         xid=request.xid,
@@ -260,7 +280,7 @@ def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str,
         server=arrival.local,
         file=file.encode(),
         vendor_class=b"HTTPClient" if http else b"PXEClient",
-        vendor_options=NO_DISCOVERY if straight else b"",
+        vendor_options=NO_DISCOVERY if skips_discovery else b"",
         ipxe_options=FIRST_PRIORITY if ipxe else b"",
         machine_id=request.machine_id,
         relay_agent=request.relay_agent,
@@ -274,7 +294,10 @@ def _answer(pxe_request: PxeRequest, policy: Policy, ports: Ports, *, file: str,
 
 
 def _target(request: Request, arrival: Arrival, ports: Ports) -> tuple[str, int]:
-    """RFC 2131 §4.1, for the cases that apply to a proxy."""
+    """Return address and port for the reply: the sender on port 4011, else the relay, else a broadcast.
+
+    These are the cases of RFC 2131 §4.1 that apply to a proxy.
+    """
     if arrival.dhcp_port is DhcpPort.BOOT_SERVER:
         return arrival.peer
     if request.giaddr != NOBODY:

@@ -1,6 +1,6 @@
 """scapy's DHCP layers, without what scapy does for interactive use.
 
-It takes up to a second and 40 MiB, so the daemon only loads it if network boot is enabled.
+It takes up to a second and 40 MiB, so the daemon only loads it if PXE boot is enabled.
 """
 
 import logging

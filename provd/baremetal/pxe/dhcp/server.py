@@ -59,6 +59,8 @@ class ServerAddress:
 
 @frozen(kw_only=True)
 class Outgoing:
+    """A DHCP reply that is ready to send."""
+
     data: bytes
     source: IPv4Address
     target: tuple[str, int]
@@ -77,11 +79,14 @@ class Responder:
     recorder: Recorder
     ports: Ports
     replies: Counter[str] = field(factory=Counter)
-    """By message type."""
+    """The number of sent replies, by message type."""
     _warnings: RateLimit = field(factory=lambda: RateLimit(burst=1, seconds=WARN_EVERY))
 
     def respond(self, datagram: Datagram, dhcp_port: DhcpPort, send: Callable[[Outgoing], None]) -> None:
-        """Reply first, then record the exchange: firmware is waiting for the reply."""
+        """Parse one DHCP datagram, `send` a reply if one is due, and record the exchange and boot step.
+
+        The reply comes first, because firmware is waiting for it. Invalid datagrams are only logged.
+        """
         try:
             request = parse(datagram.data)
             if not datagram.whole:
@@ -135,21 +140,24 @@ class Responder:
         return name == self.server_address.interface
 
     def _local(self, datagram: Datagram) -> IPv4Address:
-        """The address that the client or relay used; for broadcasts our address on the LAN."""
+        """Return provd's address that the client or relay sent to, or for a broadcast that on the LAN."""
         return datagram.local if datagram.target == datagram.local else self.server_address.address
 
-    def _record(self, request: Request, came: Datagram, answer: Outgoing | None, dhcp_port: DhcpPort) -> None:
+    def _record(
+        self, request: Request, incoming: Datagram, answer: Outgoing | None, dhcp_port: DhcpPort
+    ) -> None:
         """Capture the exchange with a PXE client. Other DHCP traffic is not recorded."""
         if client_info(request) is None:
             return
         port = self.ports.dhcp if dhcp_port is DhcpPort.DHCP else self.ports.boot_server
-        here = str(came.target), port
-        self.recorder.record(request.mac, source=came.peer, target=here, payload=came.data)
+        here = str(incoming.target), port
+        self.recorder.record(request.mac, source=incoming.peer, target=here, payload=incoming.data)
         if answer is not None:
             there = str(answer.source), port
             self.recorder.record(request.mac, source=there, target=answer.target, payload=answer.data)
 
     def _remember(self, request: Request) -> None:
+        """Remember which MAC uses the IP address in a DHCPREQUEST. Other messages are ignored."""
         address = request.requested_address or request.ciaddr
         if request.message_type == MessageType.REQUEST and address != NOBODY:
             self.neighbours.heard(address, request.mac)
@@ -168,13 +176,13 @@ async def serve(
     replies: Counter[str],
     task_status: trio.TaskStatus[tuple[ServerAddress, Sharing]] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """Serve until cancelled; reports "started" when both ports are open.
+    """Run the proxy DHCP server until cancelled. Reports "started" when both ports are open.
 
     Raises `ConfigError` if the interface is missing, has no address in `subnet`, or a port is in use.
     """
-    found = interfaces.find(interface)
-    address = interfaces.address_in(found, subnet).ip
-    server_address = ServerAddress(interface=interface, index=found.index, address=address)
+    nic = interfaces.find(interface)
+    address = interfaces.address_in(nic, subnet).ip
+    server_address = ServerAddress(interface=interface, index=nic.index, address=address)
     responder = Responder(
         boot_policy=boot_policy,
         server_address=server_address,

@@ -48,25 +48,32 @@ class DhcpSocket(Protocol):
     def fileno(self) -> int: ...
 
     def receive_nowait(self, limit: int) -> Datagram:
-        """The next datagram, truncated to `limit` bytes. Raises `BlockingIOError` if there is none."""
+        """Return the next datagram, truncated to `limit` bytes. Raises `BlockingIOError` if there is none."""
 
     def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
-        """Send from the port. Raises OSError; `BlockingIOError` if the queue is full."""
+        """Send a datagram from this port, address and interface.
+
+        Raises OSError, `BlockingIOError` if the queue is full.
+        """
 
     def close(self) -> None: ...
 
 
 @frozen
 class UdpSocket:
+    """A `DhcpSocket` on an ordinary UDP socket."""
+
     sock: stdlib.socket
 
     def fileno(self) -> int:
         return self.sock.fileno()
 
     def receive_nowait(self, limit: int) -> Datagram:
+        """Return the next datagram, truncated to `limit` bytes. Raises `BlockingIOError` if there is none."""
         return udp.arrived(*self.sock.recvmsg(limit, udp.ANCILLARY_SPACE))
 
     def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
+        """Send a datagram to `peer` from the given address and interface, without blocking."""
         self.sock.sendmsg([data], udp.leaving(source, ifindex), 0, peer)
 
     def close(self) -> None:
@@ -84,6 +91,10 @@ class RawSocket:
         return self.sock.fileno()
 
     def receive_nowait(self, limit: int) -> Datagram:
+        """Return the next UDP datagram without its IP and UDP headers, truncated to `limit` bytes.
+
+        Skips malformed ones. Raises `BlockingIOError` if there is none.
+        """
         while True:
             packet = udp.arrived(*self.sock.recvmsg(limit + LONGEST_HEADERS, udp.ANCILLARY_SPACE))
             start = (packet.data[0] & 15) * 4
@@ -97,6 +108,7 @@ class RawSocket:
                 return evolve(packet, data=whole[:limit], whole=not cut, peer=peer)
 
     def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
+        """Send `data` to `peer` as a UDP datagram from `port`, with a UDP header and checksum built here."""
         target = IPv4Address(peer[0])
         length = UDP_HEADER.size + len(data)
         pseudo = PSEUDO_HEADER.pack(source.packed, target.packed, stdlib.IPPROTO_UDP, length)
@@ -111,7 +123,10 @@ class RawSocket:
 
 
 async def open_dhcp(port: int) -> tuple[DhcpSocket, Sharing]:
-    """Open port 67, shared if necessary. The caller closes the socket. Raises `ConfigError`."""
+    """Open the DHCP port: exclusively, else shared for broadcasts, else as a raw socket.
+
+    Returns the socket, which the caller closes, and which of these it is. Raises `ConfigError`.
+    """
     try:
         alone = await udp.open_udp("0.0.0.0", port, broadcast=True)
     except OSError as exc:
@@ -139,7 +154,10 @@ async def open_boot_server(address: IPv4Address, port: int) -> DhcpSocket:
 
 
 def plain(sock: trio.socket.SocketType) -> stdlib.socket:
-    """The same socket as a standard library socket, for calls without the Trio scheduler."""
+    """Convert a Trio socket to a non-blocking standard library socket, for calls without the Trio scheduler.
+
+    The Trio socket is closed.
+    """
     with sock:
         same = stdlib.fromfd(sock.fileno(), sock.family, sock.type, sock.proto)
     same.setblocking(False)
@@ -147,6 +165,10 @@ def plain(sock: trio.socket.SocketType) -> stdlib.socket:
 
 
 def open_raw(port: int) -> RawSocket:
+    """Open a raw socket that receives copies of the UDP packets for `port`, which another server uses.
+
+    Raises `ConfigError` without CAP_NET_RAW.
+    """
     try:
         sock = trio.socket.socket(stdlib.AF_INET, stdlib.SOCK_RAW, stdlib.IPPROTO_UDP)
     except OSError as exc:
@@ -183,6 +205,7 @@ def attach_filter(sock: trio.socket.SocketType, port: int) -> None:
 
 
 def refused(port: int, exc: OSError) -> ConfigError:
+    """Return the error that explains why a UDP port could not be opened, with advice where there is some."""
     if exc.errno in (EACCES, EPERM):
         return ConfigError(f"no permission to open UDP port {port}: provd needs root or CAP_NET_BIND_SERVICE")
     if exc.errno == EADDRINUSE:
@@ -193,11 +216,14 @@ def refused(port: int, exc: OSError) -> ConfigError:
 
 
 def holder_of(port: int) -> str:
-    """The program that uses a UDP port, if provd may see it. Root sees all."""
+    """Return name and PID of the program that uses a UDP port, or `another program` if it is not visible.
+
+    Root sees all.
+    """
     try:
-        for each in psutil.net_connections("udp4"):
-            if each.laddr and each.laddr.port == port and each.pid:
-                return f"{psutil.Process(each.pid).name()} (process {each.pid})"
+        for connection in psutil.net_connections("udp4"):
+            if connection.laddr and connection.laddr.port == port and connection.pid:
+                return f"{psutil.Process(connection.pid).name()} (process {connection.pid})"
     except (psutil.Error, OSError):  # with ProcSubset=pid there is no /proc/net
         pass
     return "another program"

@@ -61,7 +61,10 @@ DISK_LOADERS = (
     "/EFI/debian/shimx64.efi",
     "/EFI/Microsoft/Boot/bootmgfw.efi",
 )
-"""`exit` ends in the setup menu of some firmware, so GRUB starts the disk's own loader."""
+"""The boot loaders to search for on local disks.
+
+`exit` ends in the setup menu of some firmware, so GRUB starts the disk's own loader.
+"""
 
 INSTALLER = """\
 # provd: install Proxmox VE on {hostname}
@@ -105,19 +108,19 @@ _SERVER = re.compile(r"[A-Za-z0-9.-]+(:[0-9]+)?")
 
 
 def start_script(base_url: str, ipxe: str) -> str:
-    """grub.cfg: fetch the machine's script from `base_url` with Secure Boot, otherwise start `ipxe`.
+    """Return grub.cfg: with Secure Boot it fetches the machine's script, otherwise it starts `ipxe`.
 
-    Then boot the local disk. Raises `Invalid` for a URL that GRUB cannot load.
+    It then boots the local disk. Raises `Invalid` for a URL that GRUB cannot load.
     """
     address = urlsplit(base_url).hostname
     return START.format(base=grub_path(base_url), address=address, ipxe=ipxe, loaders=" ".join(DISK_LOADERS))
 
 
 def installer_script(*, hostname: str, base_url: str, live: bool, arguments: Sequence[str] = ()) -> str:
-    """Load the installer from `base_url` and start it. Raises `Invalid` for a URL that GRUB cannot load.
+    """Return the GRUB script that loads and starts the Proxmox installer from `base_url`.
 
-    `live`: the live system downloads the ISO, which takes GRUB about ten times as long. `arguments` are more
-    ones for the kernel.
+    With `live`, the live system downloads the ISO, which takes GRUB about ten times as long. `arguments` are
+    added to the kernel's. Raises `Invalid` for a URL that GRUB cannot load.
     """
     base = grub_path(base_url)
     initrds = f"{base}/live.img" if live else f"{base}/initrd.img newc:proxmox.iso:{base}/proxmox.iso"
@@ -130,18 +133,25 @@ def installer_script(*, hostname: str, base_url: str, live: bool, arguments: Seq
 
 
 def live_script(*, hostname: str, base_url: str, arguments: Sequence[str] = ()) -> str:
-    """Start the live system. Raises `Invalid` for a URL that GRUB cannot load."""
+    """Return the GRUB script that starts the live system.
+
+    Raises `Invalid` for a URL that GRUB cannot load.
+    """
     return LIVE.format(
         hostname=parse_hostname(hostname), base=grub_path(base_url), arguments=" ".join(["quiet", *arguments])
     )
 
 
 def local_disk_script(hostname: str) -> str:
+    """Return the GRUB script that loads nothing, so that grub.cfg goes on to boot the local disk."""
     return LOCAL_DISK.format(hostname=parse_hostname(hostname))
 
 
 def grub_path(url: str) -> str:
-    """`(http,192.0.2.5:8080)/boot` for http://192.0.2.5:8080/boot. GRUB has no HTTPS."""
+    """Convert a URL to GRUB's notation: `(http,192.0.2.5:8080)/boot` for http://192.0.2.5:8080/boot.
+
+    Raises `Invalid` unless it is a plain HTTP URL: GRUB has no HTTPS.
+    """
     parts = urlsplit(url.rstrip("/"))
     if parts.scheme != "http" or not _SERVER.fullmatch(parts.netloc) or not _PATH.fullmatch(parts.path):
         raise Invalid(f"{url[:80]!r} is not a plain HTTP URL, which GRUB requires", "base_url")

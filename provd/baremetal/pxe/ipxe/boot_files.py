@@ -23,7 +23,7 @@ log = logging.getLogger("provd.netboot")
 
 AUTOEXEC = "autoexec.ipxe"
 GRUB_CONFIG = "grub/grub.cfg"
-"""Debian's network GRUB reads it from the server that it came from."""
+"""The path at which Debian's network GRUB reads its script, from the server that it came from."""
 
 
 class ContentType(StrEnum):
@@ -42,7 +42,10 @@ class BootFile:
 
 
 class BootFiles:
-    """`autoexec` builds autoexec.ipxe for the client's base URL."""
+    """The boot loaders and start scripts by name.
+
+    `autoexec` builds autoexec.ipxe for the client's base URL.
+    """
 
     def __init__(self, loaders: Loaders, autoexec: Callable[[str], str] = autoexec_script) -> None:
         self._autoexec = autoexec
@@ -58,7 +61,7 @@ class BootFiles:
         self._scripts = {AUTOEXEC, *(f"{folder}/{AUTOEXEC}" for folder in folders if folder)}
 
     def find(self, name: str, *, base_url: str) -> BootFile | None:
-        """The file `name` for a client that reaches provd at `base_url`, or None.
+        """Return the boot loader or start script `name` for a client that uses `base_url`, or None.
 
         Some firmware sends backslashes or a leading slash.
         """
@@ -79,34 +82,40 @@ class BootFiles:
             return None
 
     def read(self, name: str, *, base_url: str) -> bytes | None:
-        """The content of the file, or None."""
+        """Return the content of the boot loader or start script `name`, or None if there is no such file."""
         file = self.find(name, base_url=base_url)
         return file.content if file is not None else None
 
     def at(self, base_url: str) -> "ServedBootFiles":
-        """The same files for a server whose clients all reach provd at `base_url`."""
+        """Return a view of these files for a server whose clients all reach provd at `base_url`."""
         return ServedBootFiles(self, base_url)
 
 
 @frozen
 class ServedBootFiles:
+    """The boot files with a fixed base URL, as the TFTP server reads them."""
+
     files: BootFiles
     base_url: str
 
     def read(self, name: str) -> bytes | None:
+        """Return the content of the boot loader or start script `name`, or None if there is no such file."""
         return self.files.read(name, base_url=self.base_url)
 
 
 def _table(loaders: Loaders) -> Mapping[str, Loader]:
+    """Return the boot loaders by the names that clients request. BIOS builds are also listed as NAME.0."""
     # Some PXE ROMs append ".0" to every name.
     bios = {
-        f"{name}.0": one for name, one in loaders.by_name.items() if one.architecture is Architecture.BIOS
+        f"{name}.0": loader
+        for name, loader in loaders.by_name.items()
+        if loader.architecture is Architecture.BIOS
     }
     return {**loaders.by_name, **bios}
 
 
 def _file_of(loader: Loader) -> BootFile:
-    """Raises `OSError`."""
+    """Return a boot loader's content, content type and boot step. Raises `OSError` if it cannot be read."""
     is_bios = loader.architecture is Architecture.BIOS
     return BootFile(
         content=loader.content,

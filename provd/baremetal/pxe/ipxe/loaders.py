@@ -17,7 +17,7 @@ from provd.domain.baremetal.architectures import Architecture
 from provd.domain.errors import ConfigError
 
 LARGEST_LOADER = 16 << 20
-"""Bytes. Builds have about 1 MB, with all debug messages 3 MB."""
+"""The largest boot loader in bytes. Builds have about 1 MB, with all debug messages 3 MB."""
 
 INITRD_MAGIC = date(2021, 5, 22)
 """Since commit e5f025517, iPXE passes all initrds to a UEFI kernel as one file, `initrd.magic`."""
@@ -46,6 +46,7 @@ class IpxeVersion:
 
     @classmethod
     def parse(cls, text: str) -> "IpxeVersion | None":
+        """Extract release and commit date from an iPXE version string. Returns None if it has neither."""
         text = re.sub(r"[^ -~]", "?", text.strip())[:80]
         day, release = _DATE.search(text), _RELEASE.match(text)
         committed = None
@@ -60,33 +61,41 @@ class IpxeVersion:
 
     @classmethod
     def of_user_agent(cls, header: str | None) -> "IpxeVersion | None":
-        """From the User-Agent of an HTTP request. None: not iPXE, or no version."""
+        """Parse the version in the User-Agent of an HTTP request.
+
+        None if it is not iPXE, or has no version.
+        """
         name, _, version = (header or "").partition("/")
         return cls.parse(version) if name == "iPXE" else None
 
     @classmethod
     def of_build(cls, content: bytes) -> "IpxeVersion | None":
-        """From the banner in a build. None for compressed builds, such as all BIOS builds."""
+        """Parse the version in the banner of an iPXE binary.
+
+        None for compressed builds, such as all BIOS builds.
+        """
         if b"iPXE" not in content:
             return None
-        found = (cls.parse(match[0].decode("ascii")) for match in _BANNER.finditer(content))
-        return next((version for version in found if version is not None), None)
+        versions = (cls.parse(match[0].decode("ascii")) for match in _BANNER.finditer(content))
+        return next((version for version in versions if version is not None), None)
 
     @property
     def merges_initrds(self) -> bool:
         """Whether a UEFI kernel gets all initrds of a script. On BIOS it always does."""
-        return self._has(INITRD_MAGIC)
+        return self._is_at_least(INITRD_MAGIC)
 
     @property
     def has_autoexec(self) -> bool:
         """Whether a UEFI build reads autoexec.ipxe over the network. BIOS builds never do."""
-        return self._has(AUTOEXEC)
+        return self._is_at_least(AUTOEXEC)
 
     @property
     def sanboots_on_efi(self) -> bool:
-        return self._has(LOCAL_DISKS)
+        """Whether this version's `sanboot` can boot a local disk on UEFI."""
+        return self._is_at_least(LOCAL_DISKS)
 
-    def _has(self, since: date) -> bool:
+    def _is_at_least(self, since: date) -> bool:
+        """Whether this build is release 2.0 or later, or has a commit date of `since` or later."""
         if self.release is not None and self.release >= (2, 0):
             return True
         return self.committed is not None and self.committed >= since
@@ -105,29 +114,33 @@ class Loader:
     """None: an unsupported architecture, such as 32-bit UEFI."""
     version: IpxeVersion | None
     signed: bool
-    """It has a Secure Boot signature, which only the firmware can verify."""
+    """Whether it has a Secure Boot signature, which only the firmware can verify."""
     authorities: tuple[str, ...] = ()
-    """Those of Microsoft that signed it."""
+    """Microsoft's certificate authorities that signed it."""
 
     @cached_property
     def content(self) -> bytes:
-        """Kept from the first request on, so that a package upgrade does not affect running boots.
+        """The bytes of the file. Raises `OSError`.
 
-        Raises `OSError`.
+        They are kept from the first request on, so that a package upgrade does not affect running boots.
         """
         return self.path.read_bytes()
 
     @property
     def is_shim(self) -> bool:
-        """The first stage of Secure Boot, which loads the actual build from the same directory."""
+        """Whether its name marks it as shim, the first stage of Secure Boot.
+
+        shim loads the actual build from the same directory.
+        """
         return "shim" in self.name
 
 
 def _names(*words: str) -> tuple[str, ...]:
-    """`snponly` uses the firmware's network driver and is the most reliable; `ipxe` has its own drivers.
+    """Return the usual file names of UEFI builds, best first. `words` are the architecture's spellings.
 
-    Shims come first: if present, somebody installed them for Secure Boot. They also work without it, and DHCP
-    does not show whether it is enabled.
+    `snponly` uses the firmware's network driver and is the most reliable; `ipxe` has its own drivers. Shims
+    come first: if present, somebody installed them for Secure Boot. They also work without it, and DHCP does
+    not show whether it is enabled.
     """
     names = ["snponly-shim.efi", "ipxe-shim.efi"]
     for kind in ("snponly", "ipxe-snponly", "ipxe"):
@@ -165,6 +178,8 @@ _NECESSARY = {Architecture.BIOS: "BIOS", Architecture.X64: "UEFI x64"}
 
 @frozen(kw_only=True)
 class Loaders:
+    """The boot loaders in a directory, and in `usual` the default one for each architecture."""
+
     directory: Path
     by_name: Mapping[str, Loader]
     usual: Mapping[Architecture, Loader]
@@ -172,7 +187,7 @@ class Loaders:
     """Files that could not be used, with the reason."""
 
     def pick(self, architecture: Architecture, wanted: str | None = None) -> Loader | None:
-        """The build for a machine, or None.
+        """Return the iPXE build named `wanted`, or without a name the default for the architecture, or None.
 
         If the build requested for a host is missing, there is no fallback. If it is for another architecture,
         the default is used: the machine was switched between BIOS and UEFI.
@@ -185,11 +200,11 @@ class Loaders:
         return loader
 
     def problems(self) -> tuple[str, ...]:
-        """Warnings for the operator, one sentence each."""
-        return *self.complaints, *self.missing(), *self._old()
+        """Return warnings for the operator about unusable, missing and old iPXE builds."""
+        return *self.complaints, *self.missing(), *self._old_build_warnings()
 
     def missing(self) -> tuple[str, ...]:
-        """Problems that prevent machines from booting, one sentence each."""
+        """Return a warning if BIOS or UEFI x64 machines cannot boot, because they have no iPXE build."""
         missing = [name for kind, name in _NECESSARY.items() if kind not in self.usual]
         if not missing:
             return ()
@@ -198,7 +213,8 @@ class Loaders:
             "from the network. Install the Debian package ipxe or set pxe.loader_dir",
         )
 
-    def _old(self) -> Iterator[str]:
+    def _old_build_warnings(self) -> Iterator[str]:
+        """Yield a warning for each default UEFI build that has no version, or loads only one initrd."""
         for architecture, loader in self.usual.items():
             if architecture is Architecture.BIOS or loader.is_shim:
                 continue
@@ -232,11 +248,15 @@ def load_loaders(directory: Path, overrides: Mapping[Architecture, str]) -> Load
             usual[architecture] = loader
     if directory.exists():
         for architecture, name in overrides.items():
-            usual[architecture] = _overriding(directory, architecture, found.get(name), name)
+            usual[architecture] = _check_override(directory, architecture, found.get(name), name)
     return Loaders(directory=directory, by_name=found, usual=usual, complaints=tuple(complaints))
 
 
-def _overriding(directory: Path, architecture: Architecture, loader: Loader | None, name: str) -> Loader:
+def _check_override(directory: Path, architecture: Architecture, loader: Loader | None, name: str) -> Loader:
+    """Return the build that `pxe.loaders` sets for an architecture, after checking it.
+
+    Raises `ConfigError` if it is missing, or for another architecture.
+    """
     if loader is None:
         raise ConfigError(f"pxe.loaders.{architecture}: {directory / name} is not a usable iPXE build")
     if loader.architecture is not architecture:
@@ -246,6 +266,10 @@ def _overriding(directory: Path, architecture: Architecture, loader: Loader | No
 
 
 def _read(directory: Path, overrides: Mapping[Architecture, str], complaints: list[str]) -> Iterator[Loader]:
+    """Yield the boot loaders in `directory`, and append a message to `complaints` for each unusable file.
+
+    Raises `ConfigError` if the directory exists, but cannot be read.
+    """
     if not directory.exists():
         return
     try:
@@ -298,7 +322,10 @@ class _Program:
 
 
 def _examine_pe(content: bytes) -> _Program | None:
-    """Machine type and signature of a PE file. None: not a PE file."""
+    """Return machine type, presence of a signature, and signing authorities of a PE file.
+
+    None for other files.
+    """
     try:
         (offset,) = struct.unpack_from("<I", content, 0x3C)
         magic, machine = struct.unpack_from("<4sH", content, offset)

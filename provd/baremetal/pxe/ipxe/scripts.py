@@ -35,7 +35,10 @@ class Form(StrEnum):
 
 
 def form_for(version: IpxeVersion | None) -> Form:
-    """The form for an iPXE version. MERGED works with all versions."""
+    """Return how this iPXE version gets the ISO: as a second initrd if it can, else merged into one.
+
+    MERGED works with all versions.
+    """
     return Form.SEPARATE if version is not None and version.merges_initrds else Form.MERGED
 
 
@@ -195,12 +198,13 @@ def installer_script(
     arguments: Sequence[str] = (),
     local_boot: LocalBoot = LocalBoot.EXIT,
 ) -> str:
-    """Load the Proxmox installer from `base_url` and start it, with more kernel `arguments`.
+    """Return the iPXE script that loads and starts the Proxmox installer from `base_url`.
 
-    `form` selects initrd.img and proxmox.iso, or installer.img. Boots the local disk after six failed
-    attempts. Raises `Invalid` for values that are unsafe in an iPXE script.
+    `arguments` are added to the kernel's. `form` selects initrd.img and proxmox.iso, installer.img, or
+    live.img. The script boots the local disk after six failed attempts. Raises `Invalid` for values that are
+    unsafe in an iPXE script.
     """
-    base, name = _checked(base_url), parse_hostname(hostname)
+    base, name = _safe_url(base_url), parse_hostname(hostname)
     load = _LOAD[form].format(arguments=" ".join([KERNEL_ARGUMENTS, *arguments]))
     return LOAD_WITH_RETRIES.format(
         purpose=f"install Proxmox VE on {name}",
@@ -222,15 +226,16 @@ def tool_script(
     arguments: str,
     local_boot: LocalBoot = LocalBoot.EXIT,
 ) -> str:
-    """Load `program` from `base_url` and start it. Boots the local disk if that fails, or when it ends.
+    """Return the iPXE script that loads `program` from `base_url` and starts it.
 
-    Raises `Invalid` for values that are unsafe in an iPXE script.
+    The script boots the local disk if that fails, or when the program ends. Raises `Invalid` for values that
+    are unsafe in an iPXE script.
     """
     # All versions of iPXE support one initrd by its name.
     initrd = ("initrd=initrd ", "initrd ${base}/initrd || goto failed\n") if has_initrd else ("", "")
     return TOOL.format(
         hostname=parse_hostname(hostname),
-        base_url=_checked(base_url),
+        base_url=_safe_url(base_url),
         program=parse_name(program),
         arguments=(initrd[0] + parse_arguments(arguments)).strip(),
         load=initrd[1],
@@ -241,57 +246,62 @@ def tool_script(
 def live_script(
     *, hostname: str, base_url: str, arguments: Sequence[str] = (), local_boot: LocalBoot = LocalBoot.EXIT
 ) -> str:
-    """Start the live system, with retries. Raises `Invalid` for values that are unsafe in an iPXE script."""
+    """Return the iPXE script that starts the live system, with retries.
+
+    Raises `Invalid` for values that are unsafe in an iPXE script.
+    """
     name = parse_hostname(hostname)
     return LOAD_WITH_RETRIES.format(
         purpose=f"{name} boots the live system",
         title="live system",
         name="live system",
         hostname=name,
-        base_url=_checked(base_url),
+        base_url=_safe_url(base_url),
         load=_LOAD[Form.LIVE].format(arguments=" ".join(["quiet", *arguments])),
         boot_disk=_boot_disk(local_boot),
     )
 
 
 def local_disk_script(hostname: str, local_boot: LocalBoot = LocalBoot.EXIT) -> str:
-    """Boot the local disk. Raises `Invalid` for a name that is unsafe in an iPXE script."""
+    """Return the iPXE script that boots the local disk. Raises `Invalid` for a name that is unsafe in it."""
     return LOCAL_DISK.format(hostname=parse_hostname(hostname), boot_disk=_boot_disk(local_boot))
 
 
 def unknown_script(*, mac: Mac, base_url: str) -> str:
-    """A menu that shows the machine's data and can list it in provd. Then boots the local disk.
+    """Return the iPXE menu for an unregistered machine, which shows its data and can list it in provd.
 
-    Raises `Invalid` for a URL that is unsafe in an iPXE script.
+    The script then boots the local disk. Raises `Invalid` for a URL that is unsafe in an iPXE script.
     """
     hyphened = mac.text.replace(":", "-")
     return UNKNOWN.format(
         mac=mac,
         milliseconds=1000 * MENU_SECONDS,
-        hello=_HELLO.format(base_url=_checked(base_url), hyphened=hyphened),
+        hello=_HELLO.format(base_url=_safe_url(base_url), hyphened=hyphened),
         boot_disk=_boot_disk(LocalBoot.EXIT),
     )
 
 
 def listed_script(mac: Mac) -> str:
-    """The reply to `hello` from an unknown machine: confirms on its screen that it is listed."""
+    """Return the iPXE script that answers an unknown machine's `hello`: it prints that it is listed."""
     return GREETING.format(mac=mac)
 
 
 def autoexec_script(base_url: str) -> str:
-    """autoexec.ipxe: load `base_url`/ipxe/MAC without another DHCP request.
+    """Return autoexec.ipxe, which loads `base_url`/ipxe/MAC without another DHCP request.
 
-    Falls back to `autoboot` if no NIC has an address. Raises `Invalid` for a URL that is unsafe in an iPXE
+    It falls back to `autoboot` if no NIC has an address. Raises `Invalid` for a URL that is unsafe in an iPXE
     script.
     """
-    return AUTOEXEC.format(base_url=_checked(base_url))
+    return AUTOEXEC.format(base_url=_safe_url(base_url))
 
 
 def _boot_disk(local_boot: LocalBoot) -> str:
+    """Return the iPXE commands that boot the local disk, or else return to the firmware's boot order."""
     return _BOOT_DISK[local_boot].format() + _NO_DISK
 
 
-def _checked(base_url: str) -> str:
+def _safe_url(base_url: str) -> str:
+    """Return the URL without trailing slashes. Raises `Invalid` if it is unsafe in an iPXE script."""
     base = base_url.rstrip("/")
     if _BASE_URL.fullmatch(base) is None:
         raise Invalid(f"{base_url[:80]!r} is not a plain HTTP URL, which iPXE scripts require", "base_url")

@@ -17,7 +17,10 @@ pack = HEADER.pack
 
 @frozen(eq=False)
 class Blocks:
-    """Created by `blocks_of`, which returns the same object to all readers. Caches compare by identity."""
+    """A file divided into TFTP blocks.
+
+    Created by `blocks_of`, which returns the same object to all readers. Caches compare by identity.
+    """
 
     content: bytes
     size: int
@@ -31,12 +34,13 @@ class Blocks:
 
 @lru_cache(maxsize=64)
 def blocks_of(content: bytes, size: int) -> Blocks:
+    """Return `content` divided into blocks of `size` bytes. All readers of a file share the cached object."""
     return Blocks(content, size)
 
 
 @lru_cache(maxsize=KEPT)
 def exchange(blocks: Blocks, number: int) -> tuple[bytes, bytes]:
-    """The DATA packet of a block and the expected ACK. On the wire 0 follows 65535."""
+    """Return the DATA packet of a block and the ACK expected for it. On the wire 0 follows 65535."""
     start = (number - 1) * blocks.size
     wire_number = number & 0xFFFF
     return pack(DATA, wire_number) + blocks.content[start : start + blocks.size], pack(ACK, wire_number)

@@ -15,6 +15,10 @@ class LogThrottle:
         self._said = 0
 
     def log(self, level: int, message: str, *args: object) -> None:
+        """Log a message, unless the limit of lines for this period is reached.
+
+        The first call of the next period logs how many lines were suppressed.
+        """
         if not self._log.isEnabledFor(level):
             return
         now = trio.current_time()

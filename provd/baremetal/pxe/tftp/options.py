@@ -22,9 +22,9 @@ class Bounds:
     """The largest accepted values."""
 
     blksize: int = 1468
-    """Bytes: fits an MTU of 1500. Boot ROMs and VPN links may drop fragments."""
+    """The largest block in bytes, which fits an MTU of 1500. Boot ROMs and VPN links may drop fragments."""
     windowsize: int = 64
-    """Blocks: fits the default send buffer."""
+    """The largest window in blocks, which fits the default send buffer."""
 
 
 @frozen(kw_only=True)
@@ -47,7 +47,10 @@ MOST: dict[str, Callable[[Bounds], int]] = {
 
 
 def negotiate(asked: Iterable[tuple[str, str]], *, size: int | None, bounds: Bounds) -> Terms:
-    """Negotiate the terms for a file. `size` is None if the size on the wire is unknown (netascii)."""
+    """Return a transfer's block size, window, timeout and OACK: the valid requested options, bounded.
+
+    `size` is that of the file, or None if the size on the wire is unknown (netascii).
+    """
     granted: dict[str, int] = {}
     answer = []
     for spelled, text in asked:
@@ -70,5 +73,5 @@ def negotiate(asked: Iterable[tuple[str, str]], *, size: int | None, bounds: Bou
 
 
 def _number(text: str) -> int:
-    """-1 if the text is not a decimal number."""
+    """Parse a decimal number, or return -1 if the text is not one."""
     return int(text) if text.isascii() and text.isdigit() and len(text) <= LONGEST_NUMBER else -1

@@ -40,15 +40,15 @@ class ErrorCode(IntEnum):
 
 @frozen(kw_only=True)
 class Request:
-    """RRQ or WRQ."""
+    """A read or write request (RRQ or WRQ)."""
 
     write: bool
     name: str
-    """As sent, without a final 0xFF and with U+FFFD for non-ASCII bytes."""
+    """The file name as sent, without a final 0xFF and with U+FFFD for non-ASCII bytes."""
     mode: str
-    """In lower case, not validated."""
+    """The transfer mode in lower case, not validated."""
     options: tuple[tuple[str, str], ...]
-    """In the order and spelling of the client. For a repeated name, the last value."""
+    """The options in the order and spelling of the client. For a repeated name, the last value."""
 
 
 @frozen
@@ -95,7 +95,7 @@ def parse_refusal(data: bytes) -> Refusal:
 
 
 def build_error(code: ErrorCode) -> bytes:
-    """An ERROR packet with the message from the RFC."""
+    """Build an ERROR packet with the message from the RFC."""
     packet = TftpPacketERR()
     packet.errorcode = code
     return bytes(packet.encode().buffer)
@@ -103,6 +103,7 @@ def build_error(code: ErrorCode) -> bytes:
 
 @lru_cache(maxsize=16)
 def build_oack(options: tuple[tuple[str, str], ...]) -> bytes:
+    """Build the OACK packet that acknowledges these options (RFC 2347)."""
     packet = TftpPacketOACK()
     packet.options = dict(options)
     return bytes(packet.encode().buffer)

@@ -26,7 +26,10 @@ TICK = 0.05
 
 
 class Poller:
-    """A context manager that holds a file descriptor. Handlers get Trio's clock and must not block."""
+    """Calls the handlers of many sockets from one task.
+
+    It is a context manager that holds a file descriptor. Handlers get Trio's clock and must not block.
+    """
 
     def __init__(self) -> None:
         self._epoll = select.epoll()
@@ -47,19 +50,23 @@ class Poller:
         self._busy.set()
 
     def forget(self, fd: int) -> None:
-        """Call before closing the descriptor, but not from a handler."""
+        """Stop watching a descriptor. Call it before closing the descriptor, but not from a handler."""
         del self._readers[fd], self._tickers[fd]
         self._epoll.unregister(fd)
 
     async def run(self) -> None:
-        """Run until cancelled. Exceptions from handlers propagate."""
+        """Call the handlers of the watched sockets, until cancelled. Exceptions from handlers propagate."""
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._watch_clock)
             await self._watch_sockets()
 
     async def _watch_sockets(self) -> None:
+        """Call `on_readable` of each socket that is ready, until cancelled.
+
+        It yields to Trio regularly, and polls briefly before it sleeps if clients answer quickly.
+        """
         poll, readers = self._epoll.poll, self._readers
-        turn_ends = idle_since = patience = 0.0
+        checkpoint_at = idle_since = spin_seconds = 0.0
         while True:
             ready = poll(0, BATCH)
             clock = perf_counter()
@@ -68,16 +75,20 @@ class Poller:
                 for fd, _ in ready:
                     readers[fd](now)
                 idle_since = perf_counter()
-                if idle_since > turn_ends:
+                if idle_since > checkpoint_at:
                     await trio.lowlevel.checkpoint()
-                    turn_ends = perf_counter() + TURN
-            elif clock - idle_since > patience:
+                    checkpoint_at = perf_counter() + TURN
+            elif clock - idle_since > spin_seconds:
                 await trio.lowlevel.wait_readable(self._epoll.fileno())
                 woken = perf_counter()
-                patience = BUSY_POLLING if woken - idle_since < SHORT_SLEEP else 0.0
-                turn_ends = woken + TURN
+                spin_seconds = BUSY_POLLING if woken - idle_since < SHORT_SLEEP else 0.0
+                checkpoint_at = woken + TURN
 
     async def _watch_clock(self) -> None:
+        """Call `on_tick` of every watched socket each `TICK` seconds, until cancelled.
+
+        Sleeps while there are none.
+        """
         while True:
             if not self._tickers:
                 self._busy = trio.Event()

@@ -25,7 +25,7 @@ log = logging.getLogger("provd.netboot.tftp.server")
 
 Address = tuple[str, int]
 OnPacket = Callable[[Address, Address, bytes], None]
-"""Source, target, payload."""
+"""A callback that gets source, target and payload of a datagram."""
 
 LONGEST_REQUEST = 2048
 """Bytes. RFC 2347 allows 512."""
@@ -35,7 +35,7 @@ MODES = frozenset({"octet", "netascii"})
 
 class BootFiles(Protocol):
     def read(self, name: str) -> bytes | None:
-        """The content of a file, or None. Must not block.
+        """Return the content of a file, or None. Must not block.
 
         `name` is a relative path of printable ASCII, without `.`, `..` or double slashes.
         """
@@ -47,7 +47,10 @@ class Limits:
 
     transfers: int = 512
     transfers_per_address: int = 32
-    """A machine needs two. Transfers left over from a reset take half a minute to time out."""
+    """The limit for one client.
+
+    A machine needs two. Transfers left over from a reset take half a minute to time out.
+    """
     bounds: Bounds = field(factory=Bounds)
 
 
@@ -61,7 +64,7 @@ async def serve(
     on_packet: OnPacket | None = None,
     task_status: trio.TaskStatus[Address] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """Serve until cancelled. Reports the address it listens on.
+    """Serve `files` by TFTP until cancelled. Reports the address it listens on.
 
     `on_read` is called at the end of each transfer, except at shutdown. `on_packet` gets requests, OACKs and
     errors, but no blocks. Neither may block. Raises OSError if the port cannot be opened.
@@ -103,6 +106,8 @@ def boot_name(name: str) -> str | None:
 
 @define(kw_only=True, eq=False)
 class Running:
+    """A transfer in progress, with the request that started it."""
+
     transfer: Transfer
     peer: Address
     name: str
@@ -127,7 +132,10 @@ class Server:
     per_address: Counter[str] = field(factory=Counter)
 
     def take(self, datagram: Datagram) -> None:
-        """Handle one datagram. Invalid ones never stop the server."""
+        """Handle a datagram on the TFTP port: start a transfer, reply with an error, or ignore it.
+
+        Invalid datagrams never stop the server.
+        """
         if datagram.target != datagram.local or not datagram.whole:
             return  # a broadcast (RFC 1123 §4.2.3.5), or longer than any request
         try:
@@ -148,7 +156,11 @@ class Server:
             self.log_throttle.log(logging.WARNING, "cannot reply to %s by TFTP: %s", datagram.peer[0], exc)
 
     def _is_duplicate(self, datagram: Datagram) -> bool:
-        """Whether the request repeats a running transfer. A different request ends that transfer."""
+        """Whether the request repeats that of a running transfer, whose first block may then be sent again.
+
+        A different request from the same address and port ends that transfer, and so does any request if it
+        is stalled.
+        """
         earlier = self.running.get(datagram.peer)
         if earlier is None:
             return False
@@ -162,7 +174,10 @@ class Server:
         return False
 
     def _decide(self, request: Request, host: str) -> bytes | ErrorCode | None:
-        """The file content or an error code. None: no reply, because there are too many transfers."""
+        """Return the content of the requested file, or the TFTP error to reply with.
+
+        None means no reply, because there are too many transfers.
+        """
         if request.write:
             return ErrorCode.ACCESS_VIOLATION
         if request.mode not in MODES:
@@ -171,30 +186,31 @@ class Server:
         content = self.files.read(name) if name else None
         if content is None:
             return ErrorCode.FILE_NOT_FOUND
-        if not self._has_room(host):
+        if not self._make_capacity(host):
             self.log_throttle.log(logging.WARNING, "ignored TFTP request from %s: too many transfers", host)
             return None
         return content
 
-    def _has_room(self, host: str) -> bool:
-        """Whether another transfer may start. At the limit, the oldest one without any reply is dropped.
+    def _make_capacity(self, host: str) -> bool:
+        """Return whether another transfer may start. At the limit, drops the oldest without any reply.
 
         This way requests with forged addresses cannot block real machines, which reply within milliseconds.
         """
         if self.per_address[host] >= self.limits.transfers_per_address:
-            rivals = [each for each in self.running.values() if each.peer[0] == host]
+            rivals = [running for running in self.running.values() if running.peer[0] == host]
         elif len(self.running) >= self.limits.transfers:
             rivals = list(self.running.values())
         else:
             return True
-        unheard = next((each for each in rivals if not each.transfer.answered), None)
-        if unheard is None:
+        silent = next((rival for rival in rivals if not rival.transfer.answered), None)
+        if silent is None:
             return False
-        self._release(unheard)
-        unheard.transfer.end(Outcome.GAVE_UP, "no reply from the client, and the transfer limit was reached")
+        self._release(silent)
+        silent.transfer.end(Outcome.GAVE_UP, "no reply from the client, and the transfer limit was reached")
         return True
 
     def _refuse(self, code: ErrorCode, request: Request, datagram: Datagram) -> None:
+        """Send the client a TFTP error from a new port, and capture and log the rejection."""
         error = build_error(code)
         with open_socket(datagram.local, datagram.peer) as sock:
             sock.send(error)
@@ -209,6 +225,10 @@ class Server:
         )
 
     def _begin(self, content: bytes, request: Request, datagram: Datagram) -> None:
+        """Negotiate the options, open a socket, and start the task that sends `content` to the client.
+
+        A request without accepted options is dropped if its address exceeds the rate limit.
+        """
         size: int | None = len(content)
         if request.mode == "netascii":
             content, size = netascii(content), None
@@ -232,6 +252,7 @@ class Server:
         self.nursery.start_soon(self._run, running, sock)
 
     async def _run(self, running: Running, sock: socket.socket) -> None:
+        """Run a transfer to its end, free its slot, log the result, and pass that to `on_read`."""
         transfer = running.transfer
         try:
             await run_transfer(transfer, sock, self.poller)
@@ -250,7 +271,7 @@ class Server:
             reason=transfer.reason,
             retransmissions=transfer.retransmissions,
         )
-        self._tell(read)
+        self._log_result(read)
         self.on_read(read)
 
     def _release(self, running: Running) -> None:
@@ -263,10 +284,12 @@ class Server:
                 del self.per_address[host]
 
     def _record(self, source: Address, target: Address, payload: bytes) -> None:
+        """Pass a datagram to the packet capture callback, if there is one."""
         if self.on_packet is not None:
             self.on_packet(source, target, payload)
 
-    def _tell(self, read: Read) -> None:
+    def _log_result(self, read: Read) -> None:
+        """Log the result of a transfer, unless it was only a size probe."""
         if read.outcome is Outcome.DONE:
             self.log_throttle.log(
                 logging.INFO,

@@ -10,7 +10,7 @@ UDP_SEGMENT = 103
 
 
 def open_socket(local: IPv4Address, peer: tuple[str, int]) -> socket.socket:
-    """A UDP socket from a new port of `local`, connected to the client. The caller closes it.
+    """Open a non-blocking UDP socket on a new port of `local`, connected to the client. The caller closes it.
 
     The kernel drops datagrams from other senders (RFC 1350 §4) and reports a closed client port. No DF bit,
     because some boot ROMs drop such packets. Raises OSError.

@@ -24,9 +24,9 @@ from provd.domain.text.untrusted_json import one_line
 FIRST_TIMEOUT = 1.0
 """Seconds until the first retransmission, before the round-trip time is known (RFC 1123 §4.2.3.2)."""
 SHORTEST_TIMEOUT = 0.2
-"""Seconds. Firmware that polls its network card can take tens of milliseconds to reply."""
+"""The shortest timeout in seconds. Firmware that polls its NIC can take tens of milliseconds to reply."""
 LONGEST_TIMEOUT = 8.0
-"""Seconds, unless the client requested more."""
+"""The longest timeout in seconds, unless the client requested more."""
 TRIES = 6
 """Transmissions of a packet before the client counts as gone."""
 DEADLINE = 600.0
@@ -41,7 +41,7 @@ MOST_SEGMENTS = 64
 MOST_BYTES = 65_000
 """Maximum bytes per write, limited by the size of an IPv4 datagram."""
 UNABLE_TO_SEGMENT = frozenset({EINVAL, EIO, EMSGSIZE})
-"""A block exceeds the MTU, or the driver does not support segmentation."""
+"""The errors which mean that a block exceeds the MTU, or the driver does not support segmentation."""
 
 read, write, writev = os.read, os.write, os.writev
 
@@ -133,28 +133,28 @@ class Transfer:
 
     @property
     def due(self) -> float:
-        """When unacknowledged packets count as lost."""
-        patience = self._first_patience
+        """The time on Trio's clock at which unacknowledged packets count as lost."""
+        timeout = self._first_patience
         if self._measured:
-            patience = max(SHORTEST_TIMEOUT, self._round_trip + 4 * self._deviation)
+            timeout = max(SHORTEST_TIMEOUT, self._round_trip + 4 * self._deviation)
         longest = max(LONGEST_TIMEOUT, self._first_patience)
-        return self._sent_at + min(longest, patience * (1 << self._backoff))
+        return self._sent_at + min(longest, timeout * (1 << self._backoff))
 
     @property
     def answered(self) -> bool:
-        """The client has acknowledged the OACK or a block."""
+        """Whether the client has acknowledged the OACK or a block."""
         return self._acknowledged > 0 or bool(self.oack and self._sent)
 
     @property
     def stalled(self) -> bool:
-        """The client had started to read and stopped replying."""
+        """Whether the client had started to read and stopped replying."""
         return self._acknowledged > 0 and self._repeats > 0
 
     @property
     def unconfirmed(self) -> bool:
-        """The first block follows the request without an OACK, and was not acknowledged yet.
+        """Whether the first block was sent without an OACK before it, and is not acknowledged yet.
 
-        The sender of the request may be forged, so only its repetition repeats the block.
+        The sender of the request may be forged, so only a repeated request repeats the block.
         """
         return self._sent > 0 and not self.oack and not self._acknowledged
 
@@ -178,7 +178,10 @@ class Transfer:
             self.over.set()
 
     def receive(self, now: float) -> None:
-        """Read one datagram and send the next blocks."""
+        """Read one datagram from the client.
+
+        If it is the expected ACK, send the next blocks or end the transfer.
+        """
         try:
             data = read(self._fd, LONGEST_REPLY)
         except BlockingIOError:
@@ -190,7 +193,7 @@ class Transfer:
             self._receive_other(data, now)
             return
         if not self._settled:
-            self._settle(now - self._sent_at)
+            self._update_round_trip(now - self._sent_at)
         self._acknowledged = self._sent
         if self._acknowledged == self._last:
             self.end(Outcome.DONE)
@@ -211,7 +214,11 @@ class Transfer:
             self._repeat(now)
 
     def _receive_other(self, data: bytes, now: float) -> None:
-        """Handle any datagram except the expected ACK. Invalid ones are ignored."""
+        """Handle any datagram except the expected ACK.
+
+        An ERROR ends the transfer. An earlier ACK that shows a loss repeats the blocks after it. Others are
+        ignored.
+        """
         if self.outcome is not None or len(data) < HEADER.size:
             return
         opcode, block = HEADER.unpack_from(data)
@@ -225,7 +232,7 @@ class Transfer:
             ahead = (block - self._acknowledged) & 0xFFFF
             if 0 < ahead < self._sent - self._acknowledged:
                 # The next block was lost: continue after the acknowledged one (RFC 7440 §4).
-                self._settle(now - self._sent_at)
+                self._update_round_trip(now - self._sent_at)
                 self._acknowledged += ahead
                 self._repeat(now)
             elif ahead == 0 and self._reports_gap(now):
@@ -247,8 +254,11 @@ class Transfer:
             and now - self._sent_at >= self._round_trip / 2
         )
 
-    def _settle(self, seconds: float) -> None:
-        """Update the round-trip time from a reply that took `seconds` (RFC 6298)."""
+    def _update_round_trip(self, seconds: float) -> None:
+        """Update the round-trip time from a reply that took `seconds`, and reset the retries (RFC 6298).
+
+        The reply to a repeated packet is not measured.
+        """
         self._repeats = 0
         if self._repeated:
             self._repeated = False
@@ -263,6 +273,7 @@ class Transfer:
         self._settled = True
 
     def _repeat(self, now: float) -> None:
+        """Retransmit the unacknowledged blocks, or the OACK if no block was sent yet."""
         self._settled = False
         self._repeated = True
         self.retransmissions += max(1, self._sent - self._acknowledged)
@@ -272,6 +283,7 @@ class Transfer:
             self._send_oack(now)
 
     def _send_oack(self, now: float) -> None:
+        """Send the option acknowledgement (OACK), and expect ACK 0. A socket error ends the transfer."""
         self._sent_at = now
         self._awaited = FIRST_ACK
         try:
@@ -313,15 +325,16 @@ class Transfer:
             self._send_blocks(first, until)
 
     def _fail(self, exc: OSError) -> None:
-        if self._sent == self._last and any(data == self._awaited for data in self._last_words()):
+        """End the transfer after a socket error: done if the final ACK is still queued, else aborted."""
+        if self._sent == self._last and any(data == self._awaited for data in self._queued_datagrams()):
             self.end(Outcome.DONE)
         elif isinstance(exc, ConnectionRefusedError):
             self.end(Outcome.ABORTED, "the client closed its port")
         else:
             self.end(Outcome.ABORTED, str(exc.strerror))
 
-    def _last_words(self) -> Iterator[bytes]:
-        """Datagrams that the client sent before it closed its port, which the kernel reports first."""
+    def _queued_datagrams(self) -> Iterator[bytes]:
+        """Yield the datagrams still queued from a client whose closed port the kernel reported first."""
         with suppress(OSError):
             for _ in range(self._window):
                 yield read(self._fd, LONGEST_REPLY)
