@@ -236,17 +236,15 @@ def unifi(server: BootServer) -> Snippet:
         "File name": server.files.get(Architecture.X64, ""),
         "TFTP Server": str(server.address),
     }
+    bios_hint = ""
+    if Architecture.BIOS in server.files:
+        bios_hint = f"; for BIOS machines use {server.files[Architecture.BIOS]}"
     return Snippet(
         key="unifi",
         router="UniFi",
         where="Settings › Networks › the network › DHCP › DHCP Service Management. It supports a single "
-        "file, here the one for UEFI x64"
-        + (
-            f"; for BIOS machines use {server.files[Architecture.BIOS]}"
-            if Architecture.BIOS in server.files
-            else ""
-        )
-        + ". Keep provd's proxy-DHCP server on (pxe.enabled): iPXE uses its replies.",
+        f"file, here the one for UEFI x64{bios_hint}. "
+        "Keep provd's proxy-DHCP server on (pxe.enabled): iPXE uses its replies.",
         text=form(fields),
     )
 

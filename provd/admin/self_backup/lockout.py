@@ -88,7 +88,8 @@ class Lockout:
             return False
         if verdicts := await self._ask_all(known.token, known.key):
             is_refused = Verdict.REFUSED in verdicts and Verdict.ACCEPTED not in verdicts
-            was_known, self._refused = self.is_locked_out, known if is_refused else None
+            was_known = self.is_locked_out
+            self._refused = known if is_refused else None
             if self.is_locked_out and not was_known:
                 message = f"{MESSAGE} {ADVICE} The token was {known.token.name}"
                 await self.fleet.note_once(

@@ -113,7 +113,8 @@ class Restorer:
 
     def _require_idle(self, busy: Callable[[], str]) -> None:
         """Raise `Conflict` if `busy` names running work, or another restore is about to take effect."""
-        if what := "the end of another recovery" if self._is_decided else busy():
+        what = "the end of another recovery" if self._is_decided else busy()
+        if what:
             raise Conflict(f"a recovery has to wait for {what}")
 
     async def _find(self, request: RestoreRequest, key: CopyKey, by: str) -> _Found:

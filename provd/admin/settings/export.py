@@ -31,6 +31,7 @@ def export(stored: Values, file: ConfigFile) -> str:
             continue
         if masked(key, value) != value:
             notes.append(f"{key} is without its secrets. Add each password_file and subscription_key.")
-        (document.setdefault(section, {}) if inner else document)[path_of(key)[-1]] = public
+        parent = document.setdefault(section, {}) if inner else document
+        parent[path_of(key)[-1]] = public
     comment = "".join(f"# {note}\n" for note in notes)
     return comment + yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=1000)

@@ -29,9 +29,14 @@ def own_addresses() -> list[OwnAddress]:
     except OSError:
         return []
     routed = _default_routes()
+
+    def rank(nic: interfaces.Interface) -> tuple[bool, int]:
+        """Return the sort key: interfaces that are up come first, then by the metric of the default route."""
+        return not nic.up, routed.get(nic.name, 1 << 32)
+
     return [
         OwnAddress(nic.name, address)
-        for nic in sorted(nics, key=lambda nic: (not nic.up, routed.get(nic.name, 1 << 32)))
+        for nic in sorted(nics, key=rank)
         for address in nic.addresses
         # A VPN such as Tailscale has no MAC address, and no machine boots from it.
         if nic.mac and not nic.loopback and not address.is_link_local and address.network.prefixlen < 31

@@ -210,7 +210,7 @@ class Settings:
         if self.layers.is_set(keys.PUBLIC_URL, self.stored):
             return sorted(waiting)
         moved = self.wanted.server.public_url != self._config.server.public_url
-        return sorted(waiting | {keys.PUBLIC_URL} if moved else waiting)
+        return sorted((waiting | {keys.PUBLIC_URL}) if moved else waiting)
 
     def build_again(self) -> None:
         """Make the daemon rebuild its parts at once, even if it is busy, by ending `wait_until_due`."""
@@ -302,10 +302,9 @@ class Settings:
                 and not before.root_password_hash
             ):
                 before = evolve(before, root_password_hash=after.root_password_hash)  # It waits for one.
-            if (operation := running.get(host.id)) and (before, _post_install_settings(old)) != (
-                after,
-                _post_install_settings(new),
-            ):
+            if not (operation := running.get(host.id)):
+                continue
+            if (before, _post_install_settings(old)) != (after, _post_install_settings(new)):
                 raise Conflict(
                     f"{operation.noun} {operation.id} of {host.hostname} uses these settings. "
                     "Save them when it has ended"

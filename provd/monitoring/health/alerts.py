@@ -211,10 +211,8 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
     yield from _of_outdated_moves(reports)
     away = {node.health.status for node in reports if node.reading.contact is not Contact.ONLINE}
     readings = [node.reading for node in reports]
-    misses_votes = any(not reading.quorate for reading in readings) and away & {
-        Status.OFFLINE,
-        Status.MAINTENANCE,
-    }
+    missing_statuses = away & {Status.OFFLINE, Status.MAINTENANCE}
+    misses_votes = any(not reading.quorate for reading in readings) and missing_statuses
     has_old_list = any(
         reading.contact is Contact.UNKNOWN and not (reading.quorate or reading.expected)
         for reading in readings

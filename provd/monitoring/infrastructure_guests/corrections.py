@@ -35,6 +35,12 @@ async def correct(
     listed = (*fleet.store.read(known_guests.everyone), *(survey.guests or () if survey is not None else ()))
     names = {guest.vmid: guest.name for guest in listed}
 
+    def stays(old: Correction) -> bool:
+        """Whether an earlier correction is kept: it neither repeats nor contradicts the new one."""
+        if (old.vmid, old.role) != (vmid, new.role):
+            return True
+        return old != new and old.is_denied == new.is_denied
+
     def edit(record: Servers) -> Servers:
         """Return the record with the new correction, in place of equal or contradicting ones.
 
@@ -44,11 +50,7 @@ async def correct(
             if vmid not in names:
                 raise NotFound(f"provd knows no guest {vmid}. If it is new, run `provd cluster check`")
             record = record.seeing([Candidate(vmid=vmid, name=names[vmid])])
-        kept = [
-            old
-            for old in record.corrections
-            if (old.vmid, old.role) != (vmid, new.role) or (old != new and old.is_denied == new.is_denied)
-        ]
+        kept = [old for old in record.corrections if stays(old)]
         return evolve(record, corrections=(*kept, new))
 
     await _change(

@@ -243,10 +243,8 @@ def after_visits(
     A node that was not seen keeps its services, unless the others have found them somewhere else.
     """
     current = Servers(services=tuple(service for found in seen.values() for service in found))
-    unseen, enabled = (
-        {node.lower() for node in nodes} - seen.keys(),
-        {storage.id for storage in storages if not storage.disabled},
-    )
+    unseen = {node.lower() for node in nodes} - seen.keys()
+    enabled = {storage.id for storage in storages if not storage.disabled}
     kept = [
         evolve(service, resolved=frozenset(), macs=frozenset())
         for service in record.seeing(services=current.services).services

@@ -352,5 +352,10 @@ def _alert_of(line: Activity) -> Mapping[str, str] | None:
     or ended. Return None if the row is about no alert.
     """
     name, _, subject = line.concern.partition(":")
-    change = "ended" if line.event in ENDS else "worse" if line.event == Event.CONCERN_WORSE else "began"
+    if line.event in ENDS:
+        change = "ended"
+    elif line.event == Event.CONCERN_WORSE:
+        change = "worse"
+    else:
+        change = "began"
     return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None

@@ -88,7 +88,10 @@ class Outbox:
                 else:
                     lines.append(row)
             # For a moment after its commit, a row is in both places.
-            (from_memory.add if identity(row) in in_memory else from_memory.discard)(identity(row))
+            if identity(row) in in_memory:
+                from_memory.add(identity(row))
+            else:
+                from_memory.discard(identity(row))
         if len(rows) == ROWS_AT_ONCE:
             return batch()
         last_id = max(last_id, newest)
