@@ -138,8 +138,9 @@ def owner_of(entry: Entry) -> str:
 
 def _attributes(entry: Entry) -> dict[str, str]:
     """Return the type, mode, owner, link target, ACL and capabilities of an entry, as texts by label."""
+    file_type = "link" if entry.link else "file"
     return {
-        "type": "folder" if entry.is_directory else "link" if entry.link else "file",
+        "type": "folder" if entry.is_directory else file_type,
         "mode": f"{entry.mode:04o}",
         "owner": owner_of(entry),
         "owner ID": f"{entry.uid}:{entry.gid}",

@@ -15,6 +15,7 @@ from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings, listing
 from provd.host_os.config_backup.tar import parents
 from provd.host_os.config_backup.unpackaged_files import (
+    Found,
     Kind,
     empty_directories,
     is_built_link,
@@ -139,16 +140,15 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
 
 def _saved(system: Settings) -> Mapping[str, int]:
     """Return the size of each file on the system disks that a configuration backup can restore, by path."""
-    return {
-        path: file.size
-        for path, file in stock(system).items()
-        if paths.SAVED.fullmatch(path)
-        and (
-            file.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
-            or (file.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/"))
-        )
-        and not is_built_link(path, file)
-    }
+
+    def is_restorable(path: str, file: Found) -> bool:
+        if not paths.SAVED.fullmatch(path):
+            return False
+        is_plain = file.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)
+        is_setting = file.kind in (Kind.ORPHANED, Kind.MODIFIED) and path.startswith("etc/")
+        return (is_plain or is_setting) and not is_built_link(path, file)
+
+    return {path: file.size for path, file in stock(system).items() if is_restorable(path, file)}
 
 
 def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[str]:

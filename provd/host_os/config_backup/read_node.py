@@ -40,7 +40,7 @@ class SystemReader:
 
     async def present(self, host: Host) -> Present:
         """Read a running node's address and settings over SSH, as host options. Raises `OutsideFailed`."""
-        await self.admin.cluster(None)  # finds the member's address
+        await self.admin.cluster(None)  # finds the node's address
         async with self.admin.open_node(host.hostname) as session:
             return await read_present(session.run, host.options)
 

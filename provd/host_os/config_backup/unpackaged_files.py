@@ -75,9 +75,8 @@ async def read_stock(run: Run, system: Settings, orphans: Collection[str], secon
     }
     patterns = [*_NO_DISK, COPIES, *find_patterns(path for path in skipped if _is_on_disk(path))]
     # The sum of a large directory must hide neither what guests use nor another file system.
-    depths = dict.fromkeys({*mounts.guest_directories(system), *(kept.keys() - skipped)}, 0) | dict.fromkeys(
-        mounts.storage_directories(system), 2
-    )
+    depths = dict.fromkeys({*mounts.guest_directories(system), *(kept.keys() - skipped)}, 0)
+    depths |= dict.fromkeys(mounts.storage_directories(system), 2)
     apart = "\n".join(f"{path.count('/') + 1 + more} {path}/" for path, more in sorted(depths.items()))
     facts = await transfer.read_facts(run, _SCRIPT, str(seconds), " ".join(sorted(orphans)), apart, *patterns)
     for error in Settings(facts).lines("provd/errors"):

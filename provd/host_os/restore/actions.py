@@ -297,7 +297,7 @@ async def rename_cards(run: Run, new: Settings, wanted: Mapping[str, str], links
     # The network of the installer must work with these names too: it is the way back.
     fallback = {interfaces.MAIN: Entry.of(network.renamed(new.read(interfaces.MAIN), names))}
     await run_script(run, _MARK, "initramfs")
-    with trio.move_on_after(ATTEMPT_SECONDS):  # The reply is lost if the card goes down first.
+    with trio.move_on_after(ATTEMPT_SECONDS):  # The reply is lost if the NIC goes down first.
         await run_script(run, _START_RENAME, *map("=".join, names.items()), stdin=pack({**links, **fallback}))
     await await_rename(run)
     new = await read_settings(run, Detail.FILES)

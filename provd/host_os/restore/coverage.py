@@ -212,9 +212,7 @@ def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) 
 
 
 def _classify_setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
-    """Classify a file that the plan can restore: it is restored, or else archived with the reason in its
-    title.
-    """
+    """Classify a file that the plan covers: it is restored, or archived with the reason in its title."""
     topic, obstacle = plan.topics[path], plan.obstacle(path, release)
     if not obstacle:
         is_named = topic in (Topic.NODE, Topic.SNIPPETS, Topic.KEYS, Topic.ADDITIONS, Topic.SOURCES)
@@ -292,16 +290,19 @@ def volumes(plan: Plan) -> Iterator[tuple[str, DiskItem]]:
     for name, kind, used, in_snapshots, is_mounted in (row for row in rows if len(row) == 5):
         if not devices.is_erased(name):
             continue
-        title = "ZFS volumes" if kind == "volume" else "ZFS datasets that are not mounted"
-        other = DiskItem(
-            "ZFS datasets, apart from their files" if is_mounted == "yes" else title, Coverage.LOST
-        )
-        item = (
-            own
-            if _INSTALLER_DATASETS.fullmatch(name)
-            else _classify_volume(plan, name.rpartition("/")[0], name) or other
-        )
-        yield name, evolve(item, size=0 if is_mounted == "yes" and item in (own, other) else _number(used))
+        if is_mounted == "yes":
+            title = "ZFS datasets, apart from their files"
+        elif kind == "volume":
+            title = "ZFS volumes"
+        else:
+            title = "ZFS datasets that are not mounted"
+        other = DiskItem(title, Coverage.LOST)
+        if _INSTALLER_DATASETS.fullmatch(name):
+            item = own
+        else:
+            item = _classify_volume(plan, name.rpartition("/")[0], name) or other
+        is_counted_as_files = is_mounted == "yes" and item in (own, other)
+        yield name, evolve(item, size=0 if is_counted_as_files else _number(used))
         if _number(in_snapshots) and item in (own, other):
             yield f"{name}@*", DiskItem("ZFS snapshots", Coverage.LOST, _number(in_snapshots))
     for group, name, size in old.rows("provd/volumes", 3):

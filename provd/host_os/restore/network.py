@@ -71,7 +71,7 @@ def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
             continue
         named = {mac for mac, name in before.items() if f"Name={name}" in entry.text.split()}
         if named and not named & replaced.keys() & {mac.lower() for mac in _MAC.findall(entry.text)}:
-            del entries[path]  # It finds its card by the slot, which means nothing on other hardware.
+            del entries[path]  # It finds its NIC by the slot, which means nothing on other hardware.
         else:
             text = _MAC.sub(lambda mac: replaced.get(mac[0].lower()) or mac[0], entry.text)
             entries[path] = evolve(entry, content=encode(text))
@@ -209,7 +209,9 @@ def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[U
 
     `known` is the node's address in the cluster. It counts if no interface has a gateway.
     """
-    address, every = found[0].ip if (found := management(system)) else known, stanzas(system)
+    route = management(system)
+    address = route[0].ip if route else known
+    every = stanzas(system)
     leased = (link for stanza in every if stanza.method == "dhcp" for link in uplinks(every, stanza.name))
     return (address and uplinks_to(system, address)) or frozenset(leased)
 

@@ -58,7 +58,7 @@ async def read_cards(run: Run) -> Sequence[Card]:
         raise ProfileFailed(f"its network cards could not be read: {cause(done)}")
     for paragraph in done.stdout.split("\n\n"):
         udev = dict(line.partition("=")[::2] for line in paragraph.splitlines())
-        with suppress(Invalid, KeyError):  # It is no Ethernet card.
+        with suppress(Invalid, KeyError):  # It is no Ethernet NIC.
             name, mac = hardware_name(udev["INTERFACE"]), Mac.parse(udev["MAC"])
             nics.append(Card(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
     return nics

@@ -200,15 +200,13 @@ def _add_disk_items(preview: Forecast, items: Iterable[tuple[str, DiskItem]]) ->
         groups[evolve(item, size=0)][name] = item.size
     for group, sizes in groups.items():
         has_sizes = group.fate is not Coverage.BACK
-        names = [
-            one_line(name, LONGEST_NAME)
-            + (
-                f" ({wording.size(sizes[name])})"
-                if has_sizes and len(sizes) > 1 and sizes[name] >= 1 << 20
-                else ""
-            )
-            for name in sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
-        ]
+        # The largest come first, by whole MiB, if sizes are shown.
+        ordered = sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
+        names = []
+        for name in ordered:
+            shows_size = has_sizes and len(sizes) > 1 and sizes[name] >= 1 << 20
+            label = one_line(name, LONGEST_NAME)
+            names.append(f"{label} ({wording.size(sizes[name])})" if shows_size else label)
         size = sum(sizes.values()) if has_sizes else None
         title = f"{group.title}, {NO_ROOM}" if group.lacks_room else group.title
         if group.fate is Coverage.SAVED:
