@@ -125,7 +125,8 @@ class ImageFiles:
                 raise BadImage(f"{source} is too large: {found.size} bytes, the limit is 4 GiB")
             target = partial / ISO
             present = 0 if move or not target.exists() else target.stat().st_size
-            written = found.prepared_size - (found.size if move else min(present, found.prepared_size))
+            reused = found.size if move else min(present, found.prepared_size)
+            written = found.prepared_size - reused
             need_room(partial, written + found.kernel.size + found.initrd.size)
             volume = Volume(file)
             extract(volume, found.kernel, partial / KERNEL)

@@ -175,7 +175,8 @@ class ImageLibrary:
             return await self.import_iso(
                 source, by=by, sha256=sha256, name=name, move=move, progress=progress
             )
-        final, expected = parse_name(name or file_name), parse_sha256(sha256) if sha256 else None
+        final = parse_name(name or file_name)
+        expected = parse_sha256(sha256) if sha256 else None
         tool = await self._in_thread(lambda: self.tools.add(source, final, expected, watched(progress)))
         await self.fleet.note(
             NewActivity(

@@ -175,7 +175,8 @@ class DiskSetup:
             yield (), "must have either disk-list or filter"
         if len(set(self.disks)) < len(self.disks):
             yield ("disk-list",), "names a disk twice"
-        levels, count = install_plan.RAIDS[self.filesystem], len(self.disks or self.filter or ()) or 1
+        levels = install_plan.RAIDS[self.filesystem]
+        count = len(self.disks or self.filter or ()) or 1
         for name, options in (("zfs", self.zfs), ("btrfs", self.btrfs)):
             if options is not None and name != self.filesystem:
                 yield (name,), f"is not for {self.filesystem}"

@@ -62,10 +62,13 @@ def serial_filter(selection: DiskSelection) -> Patterns:
     """Return a udev filter that matches exactly the selected disks. Empty if there is no such filter."""
     if selection.chosen:
         known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
-        return _combined(
-            [[{key: patterns[key]} for key in PROPERTIES if key in patterns] for patterns in known]
-        )
+        return _combined([_single_filters(patterns) for patterns in known])
     return _combined([_filters_of_name(name) for name in selection.names])
+
+
+def _single_filters(patterns: Patterns) -> list[Patterns]:
+    """Split the patterns of a disk into filters of one udev property each, the preferred one first."""
+    return [{key: patterns[key]} for key in PROPERTIES if key in patterns]
 
 
 def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:

@@ -103,7 +103,9 @@ def _answer_error(fetch: str) -> str:
     Empty while the installer still tries, and if provd has refused the machine.
     """
     final_error, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
-    return "" if not final_error or _REFUSED.search(cause) else cause or final_error
+    if not final_error or _REFUSED.search(cause):
+        return ""
+    return cause or final_error
 
 
 def _first(pattern: re.Pattern[str], text: str) -> str:

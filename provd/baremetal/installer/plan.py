@@ -33,6 +33,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
     product = host.options.product or server_type.product
     if host.options.cluster is Membership.JOIN and product is not Product.PVE:
         raise Invalid(f"must be none: {product.label} cannot join a cluster", "cluster")
+    password_hash = NO_PASSWORD if host.is_test else (config.credentials.root_password_hash or Secret(""))
     plan = InstallPlan(
         product=product,
         hostname=host.hostname,
@@ -49,9 +50,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         management_nic=server_type.management_nic,
         address=host.options.address,
         was_member=host.layout is not None,
-        root_password_hash=NO_PASSWORD
-        if host.is_test
-        else config.credentials.root_password_hash or Secret(""),
+        root_password_hash=password_hash,
         reboot_on_error=not host.is_test,
         root_ssh_keys=config.credentials.root_ssh_keys,
     )

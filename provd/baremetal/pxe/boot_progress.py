@@ -312,9 +312,8 @@ class BootTrail:
         self._machines.move_to_end(mac)
         if len(self._machines) > MACHINES:
             oldest = next(iter(self._machines))
-            del self._machines[
-                next((m for m, known in self._machines.items() if not known.registered), oldest)
-            ]
+            unregistered = (key for key, known in self._machines.items() if not known.registered)
+            del self._machines[next(unregistered, oldest)]
         return machine
 
     def _expect(self, machine: Machine, host: Host | None, heard: Heard, at: float) -> None:
@@ -380,7 +379,8 @@ class BootTrail:
 
     async def _report_omitted(self) -> None:
         """Log how many boot steps the rate limit has dropped since the last such warning."""
-        count, self._lost_logged, self._lost_due = self.lost - self._lost_logged, self.lost, math.inf
+        count = self.lost - self._lost_logged
+        self._lost_logged, self._lost_due = self.lost, math.inf
         await self._fleet.note(
             NewActivity(
                 event=Event.BOOT_FLOOD,

@@ -232,13 +232,14 @@ def tool_script(
     are unsafe in an iPXE script.
     """
     # All versions of iPXE support one initrd by its name.
-    initrd = ("initrd=initrd ", "initrd ${base}/initrd || goto failed\n") if has_initrd else ("", "")
+    initrd_argument = "initrd=initrd " if has_initrd else ""
+    load_initrd = "initrd ${base}/initrd || goto failed\n" if has_initrd else ""
     return TOOL.format(
         hostname=parse_hostname(hostname),
         base_url=_safe_url(base_url),
         program=parse_name(program),
-        arguments=(initrd[0] + parse_arguments(arguments)).strip(),
-        load=initrd[1],
+        arguments=(initrd_argument + parse_arguments(arguments)).strip(),
+        load=load_initrd,
         boot_disk=_boot_disk(local_boot),
     )
 
