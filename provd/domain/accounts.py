@@ -9,7 +9,7 @@ _NAME = re.compile(r"[^\s:/]+@[A-Za-z][A-Za-z0-9._-]+")
 
 
 def is_account(name: str) -> bool:
-    """Whether it has the form `user@realm`. The user can contain an @ too."""
+    """Whether the name has the form `user@realm`. The user can contain an @ too."""
     return len(name) <= LONGEST_NAME and name.isprintable() and _NAME.fullmatch(name) is not None
 
 

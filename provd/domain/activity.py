@@ -36,11 +36,11 @@ class Event(StrEnum):
     """A decommission started."""
     HOST_REMOVED = "host.removed"
     HOST_POWER = "host.power"
-    """Switched on, off or reset, or why that failed."""
+    """The machine was switched on, off or reset, or that failed."""
     HOST_BOOT_ONCE = "host.boot_once"
-    """A tool was set or cancelled for its next network boot, or the machine boots it."""
+    """A tool was set or cancelled for its next PXE boot, or the machine boots it."""
     HOST_RESET_AFTER_HANG = "host.reset_after_hang"
-    """It stopped while booting."""
+    """The machine was reset, because it hung while booting."""
     HOST_RESTARTED = "host.restarted"
     HOST_POWERED_OFF = "host.powered_off"
     HOST_POWER_OFF_NEEDED = "host.power_off_needed"
@@ -60,7 +60,7 @@ class Event(StrEnum):
     """An operator confirmed a machine as this host."""
     HOST_MACHINE_DISMISSED = "host.machine_dismissed"
 
-    # A step of the network boot: `boot.<Hop>`
+    # A step of the PXE boot: `boot.<Hop>`
     BOOT_DISCOVER = "boot.discover"
     BOOT_BOOT_SERVER = "boot.boot_server"
     BOOT_SHIM = "boot.shim"
@@ -95,7 +95,7 @@ class Event(StrEnum):
     OPERATION_FAILED = "operation.failed"
     OPERATION_CANCELLED = "operation.cancelled"
     OPERATION_NOT_COPIED = "operation.not_copied"
-    """A step that cannot be undone begins without a new recovery copy."""
+    """A step that cannot be undone begins without a new backup of provd."""
     OPERATION_PAUSED = "operation.paused"
     """The database may be out of date: an operator has to resume or cancel it."""
     OPERATION_RESUMED = "operation.resumed"
@@ -111,7 +111,7 @@ class Event(StrEnum):
     # The disks of an installation
     INSPECTION_STARTED = "host.inspection_started"
     HOST_INSPECTED = "host.inspected"
-    """The live system has reported disks, network cards and memory."""
+    """The live system has reported disks, NICs and memory."""
     DISKS_UNDECIDED = "disks.undecided"
     """The rebuild waits until an operator selects the disks."""
     DISKS_SELECTED = "disks.selected"
@@ -154,46 +154,46 @@ class Event(StrEnum):
     """The step that hangs if corosync traffic is blocked."""
     JOIN_CONNECTION_LOST = "join.connection_lost"
     JOIN_UNVERIFIED = "join.unverified"
-    """No other member confirms the new one yet."""
+    """No other node confirms the new one yet."""
     JOIN_CERTIFICATE = "join.certificate"
-    """The new member does not serve the cluster's certificate yet, or does not answer."""
+    """The new node does not serve the cluster's certificate yet, or does not answer."""
     JOIN_VERIFIED = "join.verified"
-    """Another member confirmed the new one."""
+    """Another node confirmed the new one."""
     JOIN_CLEANED = "join.cleaned"
-    """Leftovers of a failed join were removed from the host."""
+    """The remains of a failed join were removed from the host."""
     PROFILE_STARTED = "profile.started"
     PROFILE_APPLIED = "profile.applied"
-    """A step of the host's profile."""
+    """A step of the host's profile was applied."""
     PROFILE_FAILED = "profile.failed"
-    """The host works without this step. It can be repeated."""
+    """A step of the profile failed. The host works without it, and it can be repeated."""
     SETTINGS_SAVED = "settings.saved"
-    """Of the old system, before a rebuild erases it."""
+    """The configuration of the old system was backed up before a rebuild erases it."""
     SETTINGS_NOT_SAVED = "settings.not_saved"
     SETTINGS_MISSING = "settings.missing"
-    """What the new system does not have of the old one."""
+    """The new system lacks a part of the old system's configuration."""
     NODE_OFFLINE = "node.offline"
-    """No operation and no maintenance explains that."""
+    """A node is offline, and no operation or maintenance explains that."""
     NODE_UNCHECKED = "node.unchecked"
     """provd cannot tell whether it is online."""
     NODE_BACK = "node.back"
-    """After one of these two."""
+    """A node that was offline or could not be checked is online again."""
     NODE_DEGRADED = "node.degraded"
     """A pool or RAID has lost a disk."""
     NODE_WHOLE = "node.whole"
-    """None is degraded any more."""
+    """No pool or RAID of the node is degraded any more."""
     NODE_SIGN_OF_LIFE = "node.sign_of_life"
     """It has run during a rescue or replacement, which ends the confirmation that it is off."""
     NODE_SEEN = "node.seen"
     """Any other change of what provd sees of a node."""
     SNAPSHOT_SAVED = "snapshot.saved"
-    """A regular snapshot of a member differs from the one before."""
+    """A regular configuration backup of a node differs from the one before."""
     SNAPSHOT_FAILS = "snapshot.fails"
-    """Several attempts in a row have failed."""
+    """Several attempts in a row to back up the configuration have failed."""
     SNAPSHOT_LOST_FILES = "snapshot.lost_files"
-    """A regular snapshot lacks essential files that the one before has."""
+    """A regular configuration backup lacks essential files that the one before has."""
     ARCHIVE_PROGRESS = "archive.progress"
     ARCHIVE_SAVED = "archive.saved"
-    """The files of the old system that a rebuild does not restore."""
+    """The files of the old system that a rebuild does not restore were archived."""
     ARCHIVE_INCOMPLETE = "archive.incomplete"
     """Files have outgrown the limit, and are lost."""
     KEY_REMOVED = "key.removed"
@@ -205,11 +205,11 @@ class Event(StrEnum):
     UPDATE_OUTPUT = "update.output"
     """A line that apt has printed."""
     UPDATE_NOTE = "update.note"
-    """A warning, a configuration file that was kept, or a restart that is still due."""
+    """A warning, a configuration file that was kept, or a reboot that is still due."""
     UPDATE_VERIFIED = "update.verified"
-    """The member is online, and its services run."""
+    """The node is online, and its services run."""
     UPDATE_FELL_BACK = "update.fell_back"
-    """A new kernel did not work, and the member runs the old one again."""
+    """A new kernel did not work, and the node runs the old one again."""
     RESTART_STARTED = "restart.started"
     HA_DISARMED = "ha.disarmed"
     HA_ARMED = "ha.armed"
@@ -222,7 +222,7 @@ class Event(StrEnum):
     MOVE_ENDED = "move.ended"
     """The node stays on its old disk."""
 
-    # A member leaves the cluster
+    # A node leaves the cluster
     MAINTENANCE_STARTED = "maintenance.started"
     MAINTENANCE_PROGRESS = "maintenance.progress"
     """HA services that are still on the node."""
@@ -234,7 +234,7 @@ class Event(StrEnum):
     MAINTENANCE_ENDED = "maintenance.ended"
     MAINTENANCE_REMAINS = "maintenance.remains"
     CLUSTER_RELEASED = "cluster.released"
-    """The other members have quorum without it, so it can leave."""
+    """The other nodes have quorum without it, so it can leave."""
     CLUSTER_SERVICES_DISABLED = "cluster.services_disabled"
     CLUSTER_SERVICES_ENABLED = "cluster.services_enabled"
     CLUSTER_SERVICES_REMAIN = "cluster.services_remain"
@@ -242,7 +242,7 @@ class Event(StrEnum):
     CLUSTER_REMOVAL_WAITS = "cluster.removal_waits"
     """The node cannot be removed yet; provd tries again."""
     CLUSTER_EXPECTED_VOTES = "cluster.expected_votes"
-    """The other members have quorum after `pvecm expected`."""
+    """The other nodes have quorum after `pvecm expected`."""
     CLUSTER_NODE_REMOVED = "cluster.node_removed"
     """`pvecm delnode` removed it."""
     CLUSTER_ENTRY_KEPT = "cluster.entry_kept"
@@ -252,16 +252,16 @@ class Event(StrEnum):
     CLUSTER_HA_RULES = "cluster.ha_rules"
     """It was removed from HA rules, or could not be."""
     CLUSTER_LEFT = "cluster.left"
-    """No member lists it any more."""
+    """No node lists it any more."""
     CLUSTER_REPLICATION = "cluster.replication"
     """Replication to it was suspended, runs, or is complete again."""
     CLUSTER_UNDO = "cluster.undo"
-    """Leftovers of a failed or cancelled operation."""
+    """A failed or cancelled operation has undone a change, or has left one behind."""
 
-    # A dead member is replaced
+    # A dead node is replaced
     CLUSTER_KEY_RENEWED = "cluster.key_renewed"
     CLUSTER_KEY_MISSED = "cluster.key_missed"
-    """An offline member does not have the new corosync key."""
+    """An offline node does not have the new corosync key."""
     GUEST_RESTORED = "guest.restored"
     GUEST_WITHOUT_DISKS = "guest.without_disks"
 
@@ -273,7 +273,7 @@ class Event(StrEnum):
     """provd begins to add its user and its SSH key to an existing cluster."""
     CLUSTER_CONNECTED = "cluster.connected"
     CLUSTER_NOT_CONNECTED = "cluster.not_connected"
-    """It says what may have remained there."""
+    """Connecting to the cluster failed. The message says what may have remained there."""
     CLUSTER_TOKEN_RENEWED = "cluster.token_renewed"  # noqa: S105  # a name
     CLUSTER_TOKEN_NOT_RENEWED = "cluster.token_not_renewed"  # noqa: S105  # a name
     CLUSTER_FORGOTTEN = "cluster.forgotten"
@@ -283,15 +283,15 @@ class Event(StrEnum):
     CLUSTER_RENEWAL_CHANGED = "cluster.renewal_changed"
     CLUSTER_RENEWAL_WAITS = "cluster.renewal_waits"
     CLUSTER_RENEWAL_ENDED = "cluster.renewal_ended"
-    """By an operator, before all hosts were renewed."""
+    """An operator ended the rollout before all hosts were done."""
     CLUSTER_RENEWAL_DONE = "cluster.renewal_done"
     CLUSTER_SERVERS_CHANGED = "cluster.servers_changed"
-    """Other guests are servers than before, or the owner has corrected that."""
+    """The set of infrastructure guests has changed, or the owner has corrected it."""
     CLUSTER_SCHEDULE_CHANGED = "cluster.schedule_changed"
     CLUSTER_SCHEDULE_NOT_STARTED = "cluster.schedule_not_started"
     """A window of the schedule has opened, but no update could start."""
     CLUSTER_SCHEDULE_UNFINISHED = "cluster.schedule_unfinished"
-    """The window has closed before all members were updated."""
+    """The window has closed before all nodes were updated."""
     CLUSTER_SCHEDULE_FAILED = "cluster.schedule_failed"
     """A problem has ended a scheduled update."""
     CLUSTER_UPDATES_PENDING = "cluster.updates_pending"
@@ -317,7 +317,7 @@ class Event(StrEnum):
 
     ACCESS_SIGNED_IN = "access.signed_in"
     ACCESS_SIGNED_OUT = "access.signed_out"
-    """By the user, or by an admin who ended the session."""
+    """The user signed out, or an admin ended the session."""
     ACCESS_TOKEN_CREATED = "access.token_created"  # noqa: S105  # a name
     ACCESS_TOKEN_REVOKED = "access.token_revoked"  # noqa: S105  # a name
     ACCESS_ROLE_CHANGED = "access.role_changed"
@@ -325,18 +325,18 @@ class Event(StrEnum):
     ACCESS_REFUSED = "access.refused"
     """An invalid sign-in link, password or token, or the role was not sufficient."""
 
-    # What needs a person
+    # Alerts
     CONCERN_BEGAN = "concern.began"
     CONCERN_WORSE = "concern.worse"
     CONCERN_ENDED = "concern.ended"
     CONCERN_ACCEPTED = "concern.accepted"
     CONCERN_REOPENED = "concern.reopened"
-    """It is no longer accepted."""
+    """The alert is no longer accepted."""
 
     NOTIFICATION_FAILED = "notification.failed"
-    """provd tries again."""
+    """A notification was not delivered. provd tries again."""
     NOTIFICATION_WORKS = "notification.works"
-    """For the first time after an error."""
+    """A notification was delivered for the first time after an error."""
     CERTIFICATE_EXPIRES = "certificate.expires"
 
     SETTINGS_CHANGED = "settings.changed"
@@ -351,15 +351,15 @@ class Event(StrEnum):
     FORECAST_MARKED = "forecast.marked"
     """A guest or volume is expendable now, or no longer."""
 
-    # Copies of provd
+    # Backups of provd
     RECOVERY_CHANGED = "recovery.changed"
-    """By an administrator."""
+    """An administrator changed something about the backups of provd."""
     RECOVERY_COPIED = "recovery.copied"
     RECOVERY_NOT_COPIED = "recovery.not_copied"
     RECOVERY_OVERDUE = "recovery.overdue"
-    """All copies on other machines are too old."""
+    """All backups on other machines are too old."""
     RECOVERY_FOUND = "recovery.found"
-    """The cluster has copies or credentials of another provd."""
+    """The cluster has backups or credentials of another provd."""
     RECOVERY_RESTORED = "recovery.restored"
     RECOVERY_TAKEN_OVER = "recovery.taken_over"
     """The cluster refuses the former provd."""
@@ -382,7 +382,10 @@ class Level(StrEnum):
 
 @frozen(kw_only=True)
 class Activity:
-    """Ids grow and are never reused. They are also the ids of the event stream."""
+    """A stored entry of the activity log.
+
+    IDs grow and are never reused. They are also the IDs of the event stream.
+    """
 
     id: int
     at: datetime
@@ -397,7 +400,7 @@ class Activity:
     before: State | None = None
     after: State | None = None
     concern: str = ""
-    """The ID of the concern that it is about."""
+    """The ID of the alert that the entry is about."""
 
 
 @frozen(kw_only=True)

@@ -1,4 +1,4 @@
-"""What provd remembers of a concern that it has notified, or that the owner has accepted."""
+"""What provd remembers of an alert that it has sent, or that the owner has accepted."""
 
 from datetime import datetime
 
@@ -13,7 +13,7 @@ class Acceptance:
 
 @frozen(kw_only=True)
 class Alarm:
-    """It is stored as JSON, so each new field needs a default."""
+    """The stored state of an alert. It is stored as JSON, so each new field needs a default."""
 
     name: str
     subject: str
@@ -21,6 +21,6 @@ class Alarm:
     message: str
     remedy: str
     facts: frozenset[str]
-    """Those that the owner knows."""
+    """The facts of the alert that the owner already knows."""
     is_notified: bool = False
     accepted: Acceptance | None = None

@@ -1,6 +1,6 @@
-"""Regular work, and when it is due and overdue.
+"""Background jobs, and when they are due and overdue.
 
-Only the last success decides what is overdue, so it does not matter whether work fails, hangs or is skipped.
+Only the last success decides what is overdue, so it does not matter whether a job fails, hangs or is skipped.
 """
 
 from datetime import datetime, timedelta
@@ -11,63 +11,72 @@ from attrs import evolve, field, frozen
 from provd.domain.activity import Event
 
 SMALL_STEP = timedelta(minutes=1)
-"""A clock that is set back by less hides no gap that matters."""
+"""Smaller backward jumps of the clock are ignored, because they hide no gap that matters."""
 
 
 @frozen(kw_only=True)
 class BackgroundJob:
-    """In its texts, `{subject}` stands for the subject."""
+    """The schedule and the alert of a recurring job. In its texts, `{subject}` stands for the subject."""
 
     name: str
-    """Stable, for programs. It also names the concern."""
+    """A stable name for programs. It also names the alert."""
     done: str
-    """Follows "provd has not": `saved the settings of {subject}`."""
+    """The words that follow "provd has not", like `saved the settings of {subject}`."""
     every: timedelta
     overdue_after: timedelta
     retry: timedelta = field()
     """The pause after a failure."""
     deadline: timedelta = timedelta(minutes=10)
-    """For one attempt."""
+    """The time limit for one attempt."""
     catch_up: timedelta = timedelta(minutes=30)
     """Late work gets this time once, because provd may have been off, or its clock may have jumped."""
     is_vital: bool = False
-    """provd cannot work without it."""
+    """Whether provd cannot work without the job."""
     of_nodes: bool = False
-    """Its subjects are the names of nodes, in lower case."""
+    """Whether its subjects are the names of nodes, in lower case."""
     can_accept: bool = False
-    """The owner may decide to do without it."""
+    """Whether the owner may decide to do without the job."""
     covered_by: tuple[str, ...] = ()
-    """The names of concerns that say more about the same gap. `NAME:{subject}` has it among its facts."""
+    """The names of alerts that say more about the same gap.
+
+    `NAME:{subject}` means an alert that has the subject among its facts.
+    """
     event: Event = Event.CONCERN_BEGAN
     advice: str = "Read `{log}`, and restart provd if it names no cause."
     label: str = "Check provd"
     command: str = "provd doctor"
     href: str = "/doctor"
-    """`#part` is on the page of the subject's host."""
+    """The link of the alert. `#part` is on the page of the subject's host."""
 
     @retry.default
     def _at_least_hourly(self) -> timedelta:
+        """Return the default pause after a failure: the job's interval, but at most one hour."""
         return min(self.every, timedelta(hours=1))
 
 
 @frozen(kw_only=True)
 class Record:
-    """What is known about one subject of a duty."""
+    """The attempts of a background job for one subject."""
 
     owed_since: datetime
     tried_at: datetime | None = None
     succeeded_at: datetime | None = None
     failures: int = 0
-    """In a row."""
+    """The number of failures in a row."""
     error: str = ""
     late_since: datetime | None = None
     """When provd noticed that the last success is too old. It is stored, so a restart gains no time."""
 
     @property
     def gap_since(self) -> datetime:
+        """The time of the last success or, without one, the time since which the job is required."""
         return self.succeeded_at or self.owed_since
 
     def after_attempt(self, at: datetime, error: str) -> "Record":
+        """Return the record after an attempt at `at`.
+
+        An empty `error` is a success, which clears failures.
+        """
         if error:
             return evolve(self, tried_at=at, failures=self.failures + 1, error=error)
         return Record(owed_since=min(self.owed_since, at), tried_at=at, succeeded_at=at)
@@ -90,13 +99,17 @@ class JobStatus:
 
     @property
     def gap(self) -> str:
+        """A sentence that says since when the job has not succeeded, and why."""
         done = self.job.done.format(subject=self.subject)
         reason = self.record.error.rstrip(".") or "no attempt has finished"
         return f"provd has not {done} since {self.record.gap_since:%Y-%m-%d %H:%M} UTC: {reason}."
 
 
 def due_in(job: BackgroundJob, record: Record, at: datetime) -> timedelta:
-    """Zero: it is due. An attempt in the future means that the clock was set back."""
+    """Return the time until the job's next attempt, or zero if it is due.
+
+    An attempt in the future means that the clock was set back, so the job is due.
+    """
     if record.tried_at is None or record.tried_at > at:
         return timedelta()
     pause, half = job.retry if record.failures else job.every, job.catch_up / 2
@@ -108,8 +121,11 @@ def due_in(job: BackgroundJob, record: Record, at: datetime) -> timedelta:
 def job_status(
     job: BackgroundJob, subject: str, record: Record, at: datetime, deferral: str = ""
 ) -> JobStatus:
-    """The record in the result takes the place of `record`."""
-    record, late_since = _out_of_the_future(record, at), None
+    """Decide whether the job is on time, deferred, catching up or overdue for this subject.
+
+    `deferral` is the reason why it need not run now. The record in the result replaces `record`.
+    """
+    record, late_since = _without_future_times(record, at), None
     if deferral:
         verdict = Verdict.EXCUSED
         if record.late_since and record.tried_at and record.tried_at >= record.late_since:
@@ -124,8 +140,11 @@ def job_status(
     return JobStatus(job=job, subject=subject, record=record, verdict=verdict, deferral=deferral)
 
 
-def _out_of_the_future(record: Record, at: datetime) -> Record:
-    """After the clock was set back, the work is due, and the gap keeps its known length."""
+def _without_future_times(record: Record, at: datetime) -> Record:
+    """Return the record without times in the future, which remain after the clock was set back.
+
+    The job is then due, and the time without a success keeps its known length.
+    """
     ahead = max(record.gap_since, record.tried_at or at, record.late_since or at) - at
     if ahead < SMALL_STEP:
         return record

@@ -10,7 +10,7 @@ from provd.domain.cluster.cluster import Guest
 
 
 class Result(StrEnum):
-    """Most urgent first."""
+    """The outcome of a check. The most urgent comes first."""
 
     BLOCKED = "blocked"
     UNKNOWN = "unknown"
@@ -30,23 +30,23 @@ class Check:
     advice: str = ""
     """What to do. Empty when there is nothing to do."""
     final: bool = False
-    """A blocked rebuild cannot be forced."""
+    """Whether the block cannot be overridden by forcing the rebuild."""
     needs_consent: bool = False
     """It blocks until the operator accepts what is untested, and is a warning then."""
     waits: bool = False
-    """It ends by itself, so an operation starts, and waits for that."""
+    """Whether the problem ends by itself, so that an operation starts and waits for that."""
     guests: tuple[Guest, ...] = ()
-    """Those that an operator gives up by overriding it."""
+    """The guests that an operator discards by overriding the check."""
     href: str = ""
     """The page of the dashboard on which to follow the advice."""
     routine: bool = False
-    """A note that only repeats what the operator has asked for. A confirmation folds it."""
+    """Whether the check only repeats what the operator has asked for. A confirmation collapses it."""
     is_used: bool = True
-    """False: it is about a feature that is off."""
+    """False if the check is about a feature that is off."""
 
     @property
     def blocks(self) -> bool:
-        """Whether a rebuild does not start, unless it is forced."""
+        """Whether the check is blocked or unknown, so that a rebuild only starts if it is forced."""
         return self.result in (Result.BLOCKED, Result.UNKNOWN)
 
     @property
@@ -60,6 +60,7 @@ def ok(name: str, message: str, evidence: str = "") -> Check:
 
 
 def not_used(name: str, reason: str) -> Check:
+    """Return a passing check for a feature that is off."""
     return Check(name, Result.OK, f"Not used: {reason}", is_used=False)
 
 
@@ -68,6 +69,7 @@ def warning(name: str, message: str, evidence: str = "", advice: str = "") -> Ch
 
 
 def waiting(name: str, message: str, evidence: str = "", advice: str = "") -> Check:
+    """Return a warning about a problem that ends by itself, and for which an operation waits."""
     return Check(name, Result.WARNING, message, evidence, advice, waits=True)
 
 
@@ -80,11 +82,12 @@ def blocked(name: str, message: str, evidence: str = "", advice: str = "") -> Ch
 
 
 def impossible(name: str, message: str, evidence: str = "", advice: str = "") -> Check:
-    """Blocked, and cannot be forced."""
+    """Return a blocked check that cannot be overridden."""
     return Check(name, Result.BLOCKED, message, evidence, advice, final=True)
 
 
 def healthy(checks: Iterable[Check]) -> bool:
+    """Whether no check is blocked. Warnings and unknown results do not count."""
     return all(check.result is not Result.BLOCKED for check in checks)
 
 
@@ -93,7 +96,7 @@ def most_urgent_first(checks: Iterable[Check]) -> list[Check]:
 
 
 def summary(checks: Iterable[Check]) -> str:
-    """`1 blocked, 2 warnings, 17 checks passed`"""
+    """Count the checks by result, like `1 blocked, 2 warnings, 17 checks passed`."""
     results = [check.result for check in checks]
     labels: Mapping[Result, tuple[str, str]] = {
         Result.BLOCKED: ("blocked", "blocked"),
@@ -116,7 +119,7 @@ class CheckView(TypedDict):
 
 
 def check_view(check: Check) -> CheckView:
-    """As the API, the commands and the pages show it."""
+    """Return the check as the API, the commands and the pages show it."""
     return {
         "name": check.name,
         "result": check.result,
@@ -127,4 +130,5 @@ def check_view(check: Check) -> CheckView:
 
 
 def checks_view(checks: Iterable[Check]) -> list[CheckView]:
+    """Return the checks as the API shows them, the most urgent first."""
     return [check_view(check) for check in most_urgent_first(checks)]

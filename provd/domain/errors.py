@@ -13,24 +13,27 @@ Problem = tuple[tuple[str | int, ...], str]
 
 
 def _texts(texts: Iterable[str]) -> tuple[str, ...]:
+    """Convert the texts to a tuple."""
     return tuple(texts)
 
 
 @frozen
 class Reason:
-    """The cause, in complete sentences or as part of one."""
+    """Why something failed: the cause, in complete sentences or as part of one, with evidence and advice."""
 
     cause: str = ""
     evidence: tuple[str, ...] = field(default=(), converter=_texts)
-    """What provd saw last, and leftovers."""
+    """What provd saw last, and what was left unfinished."""
     advice: tuple[str, ...] = field(default=(), converter=_texts)
     """What to do, the most likely solution first."""
 
     def __add__(self, other: "Reason") -> "Reason":
+        """Combine two reasons: join their causes with a semicolon, and concatenate evidence and advice."""
         cause = "; ".join(filter(None, [self.cause, other.cause]))
         return Reason(cause, self.evidence + other.evidence, self.advice + other.advice)
 
     def __str__(self) -> str:
+        """Return the cause, the evidence and the advice as consecutive sentences."""
         text = self.cause
         for part in (*self.evidence, *self.advice):
             text = f"{text.removesuffix('.')}. {part}" if text else part
@@ -176,11 +179,11 @@ class HostKeyMismatch(SshFailed):
 
 
 class ClusterFailed(OutsideFailed):
-    """A cluster member is unreachable, or rejected a request."""
+    """A cluster node is unreachable, or rejected a request."""
 
 
 class JoinFailed(ClusterFailed):
-    """The host did not become a cluster member."""
+    """The host did not join the cluster."""
 
 
 class ProfileFailed(OutsideFailed):
@@ -188,7 +191,7 @@ class ProfileFailed(OutsideFailed):
 
 
 class UpdateFailed(OutsideFailed):
-    """The updates of a member were refused or not installed, or it could not restart."""
+    """The updates of a node were refused or not installed, or it could not reboot."""
 
 
 class Incomplete(OutsideFailed):
@@ -208,8 +211,8 @@ class NotificationFailed(OutsideFailed):
 
 
 def leaves_of(group: BaseExceptionGroup[Exception]) -> list[Exception]:
-    """All errors in nested exception groups, as raised by a nursery."""
-    found: list[Exception] = []
+    """Return all errors in nested exception groups, as raised by a nursery, in a flat list."""
+    errors: list[Exception] = []
     for inner in group.exceptions:
-        found += leaves_of(inner) if isinstance(inner, BaseExceptionGroup) else [inner]
-    return found
+        errors += leaves_of(inner) if isinstance(inner, BaseExceptionGroup) else [inner]
+    return errors

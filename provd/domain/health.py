@@ -13,7 +13,7 @@ from provd.domain.operations import BUILDS, Kind, Operation
 class Contact(StrEnum):
     ONLINE = "online"
     OFFLINE = "offline"
-    """Another node says so."""
+    """Another node reports it as offline."""
     CUT_OFF = "cut_off"
     """Its API answers, but it has no contact with the majority of the nodes."""
     SILENT = "silent"
@@ -40,7 +40,7 @@ AT_WORK = (Status.REBUILDING, Status.UPDATING, Status.RESTARTING, Status.REMOVIN
 
 
 class Vote(StrEnum):
-    """Of the QDevice, for one node."""
+    """The state of the QDevice's vote for one node."""
 
     CAST = "cast"
     WITHHELD = "withheld"
@@ -53,7 +53,7 @@ class Vote(StrEnum):
 
 @frozen(kw_only=True)
 class QDevice:
-    """The one that corosync.conf names."""
+    """The QDevice that corosync.conf names, as one node sees it."""
 
     vote: Vote
     votes: int = 1
@@ -64,14 +64,14 @@ class QDevice:
 class UnbootableDisk:
     name: str
     partition: str = ""
-    """One that can become its boot partition without a loss of data. Empty: it has none."""
+    """A partition that can become its boot partition without a loss of data. Empty: it has none."""
     is_blank: bool = False
     """That partition has no file system."""
 
 
 @frozen(kw_only=True)
 class BootGap:
-    """The root file system survives the loss of all disks that can boot it."""
+    """A root file system that would survive the loss of all disks that can boot it."""
 
     bootable: tuple[str, ...]
     needed: int
@@ -94,13 +94,13 @@ class Reading:
     is_locked_out: bool = False
     """A replacement has given the cluster a corosync key that this node lacks."""
     announced: Status | None = None
-    """What provd has notified about its contact. Then it owes the notification of its return."""
+    """The status that provd has sent a notification about. If set, the node's return gets one too."""
     quorate: bool = True
     ha_maintenance: bool = False
     degraded: tuple[str, ...] = ()
     """A sentence without full stop for each pool or RAID that has lost a disk."""
     pools_at: datetime | None = None
-    """When they were read last."""
+    """When the pools were last read."""
     pools_error: str = ""
     """Why the last two attempts to read them have failed."""
     has_pools: bool = False
@@ -108,17 +108,17 @@ class Reading:
     qdevice: QDevice | None = None
     """It is read together with the pools."""
     release: str = ""
-    """Of Proxmox VE."""
+    """The release of Proxmox VE."""
     guests: tuple[LastGuest, ...] = ()
 
 
 def lost_votes(readings: Mapping[str, Reading]) -> dict[str, QDevice]:
-    """By the online nodes that lack the vote of the QDevice."""
+    """Return the QDevice state of each online node that lacks the QDevice's vote, by node name."""
     return {
-        name: one.qdevice
-        for name, one in readings.items()
-        if one.contact is Contact.ONLINE and not one.pools_error
-        if one.qdevice is not None and one.qdevice.vote in (Vote.WITHHELD, Vote.STOPPED)
+        name: reading.qdevice
+        for name, reading in readings.items()
+        if reading.contact is Contact.ONLINE and not reading.pools_error
+        if reading.qdevice is not None and reading.qdevice.vote in (Vote.WITHHELD, Vote.STOPPED)
     }
 
 
@@ -144,21 +144,22 @@ _AWAY: Mapping[Contact, str] = {
 
 @frozen(kw_only=True)
 class NodeState:
-    """All that decides about the health of a node."""
+    """All inputs that decide the health of a node."""
 
     name: str
     reading: Reading
     operation: Operation | None = None
-    """The active one of its host."""
+    """The active operation of its host."""
     may_go_down: bool = False
-    """That operation has come to the point at which the node restarts or leaves."""
+    """Whether that operation has reached the point at which the node reboots or leaves."""
     in_maintenance: bool = False
-    """With provd, or with HA."""
+    """Whether the node is in maintenance, with provd or with HA."""
     is_moving: bool = False
     """That maintenance is a prepared move."""
 
     @property
     def is_expected_away(self) -> bool:
+        """Whether maintenance, or an unpaused operation that takes the node down, explains its absence."""
         is_at_work = self.operation is not None and not self.operation.paused
         return self.in_maintenance or (is_at_work and self.may_go_down)
 
@@ -169,10 +170,11 @@ class Health:
     message: str
     since: datetime | None = None
     is_trouble: bool = False
-    """It needs a person."""
+    """Whether the node needs attention from a person."""
 
 
 def health_of(node: NodeState) -> Health:
+    """Return the node's status with a message, from its contact, operation, maintenance and pools."""
     name, reading, operation = node.name, node.reading, node.operation
     is_away = reading.contact is not Contact.ONLINE
     if is_away and not node.is_expected_away:

@@ -51,7 +51,7 @@ class Mac:
 
     @classmethod
     def parse(cls, text: str) -> "Mac":
-        """Raises `Invalid` for anything except a unicast address."""
+        """Parse a MAC address in any common notation. Raises `Invalid` unless it is a unicast address."""
         match = _MAC_SHAPES.fullmatch(text.strip().lower())
         if match is None:
             raise Invalid(f"{text[:40]!r} is not a MAC address like 52:54:00:12:34:56", "mac")
@@ -65,7 +65,10 @@ class Mac:
 
 
 def parse_hostname(text: str) -> str:
-    """One DNS label in lower case (RFC 1123 §2.1; the installer rejects labels of digits only)."""
+    """Return a host name as one DNS label in lower case, or raise `Invalid`.
+
+    See RFC 1123 §2.1. The installer rejects labels of digits only.
+    """
     name = text.strip()
     first, _, domain = name.partition(".")
     if domain and _LABEL.fullmatch(first) and not first.isdigit():
@@ -82,7 +85,10 @@ def parse_hostname(text: str) -> str:
 
 
 def parse_reason(value: object) -> str:
-    """Why a host is protected: one line."""
+    """Return the reason why a host is protected.
+
+    Raises `Invalid` unless it is one line of up to 200 characters.
+    """
     if isinstance(value, bool):
         raise Invalid(
             'takes a reason like "has the backups", not true or false. To end a protection, leave it out '
@@ -95,7 +101,7 @@ def parse_reason(value: object) -> str:
 
 
 def one_of(words: type[W]) -> Callable[[str], W]:
-    """A parser for the values of an enumeration."""
+    """Return a parser that turns text into a member of the enumeration, or raises `Invalid`."""
 
     def parse(text: str) -> W:
         try:
@@ -107,7 +113,7 @@ def one_of(words: type[W]) -> Callable[[str], W]:
 
 
 def parse_file_name(text: str) -> str:
-    """A plain file name without a path."""
+    """Return the text if it is a plain file name without a path, or raise `Invalid`."""
     name = text.strip()
     if _FILE_NAME.fullmatch(name) is None:
         raise Invalid(f"{text[:60]!r} is not the plain name of a file, like ipxe.efi")
@@ -115,7 +121,7 @@ def parse_file_name(text: str) -> str:
 
 
 def parse_nodeid(value: object) -> int:
-    """A node's number in its cluster (corosync.conf(5)), also as text from a form."""
+    """Parse a node's ID in its cluster (corosync.conf(5)), also from the text of a form. Raises `Invalid`."""
     text = str(value).strip()
     if re.fullmatch(r"[1-9][0-9]{0,8}", text, re.ASCII) is None:
         raise Invalid(f"{text[:20]!r} is not a node id: a whole number from 1 on")
@@ -136,12 +142,13 @@ class AddressPool:
     """Static addresses for new hosts."""
 
     first: IPInterface
-    """With the prefix length, like `192.168.1.51/24`."""
+    """The first address, with the prefix length, like `192.168.1.51/24`."""
     last: IPAddress
     gateway: IPAddress
     dns: IPAddress
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield a problem if `last` is before `first`, or outside its network."""
         if self.last not in self.first.network or int(self.last) < int(self.first.ip):
             yield ("last",), f"must be an address after {self.first.ip} in {self.first.network}"
 
@@ -149,6 +156,7 @@ class AddressPool:
         return (self.first.ip + number for number in range(int(self.last) - int(self.first.ip) + 1))
 
     def static(self, ip: IPAddress) -> StaticAddress:
+        """Return `ip` as a static address with the pool's prefix length, gateway and DNS server."""
         cidr = ip_interface(f"{ip}/{self.first.network.prefixlen}")
         return StaticAddress(cidr=cidr, gateway=self.gateway, dns=self.dns)
 
@@ -174,7 +182,7 @@ class LocalBoot(StrEnum):
 
 
 class Membership(StrEnum):
-    """Whether a host becomes a member of the cluster."""
+    """Whether a host joins the cluster."""
 
     JOIN = "join"
     """The default, if there is a cluster."""
@@ -212,6 +220,7 @@ class HostOptions:
     """Settings that differ from the profile of its server type."""
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the settings of its power drivers that only server-types.yaml may have."""
         for number, driver in enumerate(self.power or ()):
             for path, reason in host_driver_errors(driver):
                 yield ("power", number, *path), reason
@@ -232,7 +241,7 @@ class Host:
     ip: IPAddress | None = None
     hardware_id: str | None = None
     memory_mib: int | None = None
-    """From the last first-boot report. None: unknown."""
+    """The memory in the last first-boot report. None: unknown."""
     inventory_pending: bool = False
     retry_until: datetime | None = None
     """Until when a failed join can be retried without a new installation."""
@@ -250,6 +259,7 @@ class Host:
 
     @property
     def is_test(self) -> bool:
+        """Whether the host is the virtual machine of a test installation."""
         return self.server_type == TEST_MACHINE
 
     def is_armed(self, at: datetime) -> bool:

@@ -44,13 +44,13 @@ class Fact(StrEnum):
     MARKED_READY = "marked_ready"
     """An operator says that the host works."""
     IMPORTED = "imported"
-    """It is a running member of the cluster, which somebody else has installed."""
+    """It is a running node of the cluster, which somebody else has installed."""
     ERASED = "erased"
     """A wipe begins to erase its disks, so it has no system."""
 
 
 class Boots(StrEnum):
-    """What a machine gets at its network boot."""
+    """What a machine gets at its PXE boot."""
 
     INSTALLER = "installer"
     LOCAL_DISK = "local_disk"
@@ -106,8 +106,11 @@ BOOTS: Mapping[State, Boots] = {
 }
 
 SETTLED: frozenset[State] = frozenset({S.REGISTERED, S.READY, S.FAILED})
-"""In all other states, exactly one operation uses the host. In these states, an operation can have
-started, but has not changed anything yet: a member waits to leave the cluster."""
+"""The states in which no installation is under way.
+
+In all other states, exactly one operation uses the host. In these states, an operation can have started, but
+has not changed anything yet: a node waits to leave the cluster.
+"""
 
 ALL_STATES = frozenset(State)
 
@@ -127,7 +130,7 @@ REBUILD_STATES: tuple[State, ...] = (
 
 
 def advance(state: State, fact: Fact) -> State:
-    """The state after `fact`; the same one if it is ignored."""
+    """Return the host's state after `fact`. A fact that does not apply leaves the state as it is."""
     return TRANSITIONS.get((state, fact), state)
 
 

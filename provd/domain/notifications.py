@@ -63,7 +63,7 @@ TOPICS: Mapping[Event, Topic] = {
     Event.CERTIFICATE_EXPIRES: Topic.CERTIFICATE,
     Event.CLUSTER_UPDATES_PENDING: Topic.UPDATES,
 }
-"""Nobody is notified about other events."""
+"""The topic of each event that causes a notification. Other events cause none."""
 
 ENDS = frozenset({Event.NODE_BACK, Event.NODE_WHOLE, Event.CONCERN_ENDED})
 _WITHOUT_ALERT = frozenset(
@@ -79,11 +79,15 @@ _WITHOUT_ALERT = frozenset(
 
 
 def expires(event: Event) -> bool:
-    """Whether it is no news later: it is a success, or a concern says whether its problem still exists."""
+    """Whether a notification of this event becomes obsolete if it is delayed.
+
+    That applies to a success, and to a problem for which an alert says whether it still exists.
+    """
     return TOPICS[event] in (Topic.READY, Topic.ATTENTION) and event not in ENDS | _WITHOUT_ALERT
 
 
 def target_name(text: str) -> str:
+    """Return the text if it is a valid name for a notification target, or raise `Invalid`."""
     if not re.fullmatch(r"[a-z0-9][a-z0-9-]{0,31}", text):
         raise Invalid(f"{text[:40]!r} is not a name of 1 to 32 lower-case letters, digits and hyphens")
     return text

@@ -33,31 +33,31 @@ class Kind(StrEnum):
     DECOMMISSION = "decommission"
     """Removes the host from the cluster and from provd, and erases its disks if an operator wants that."""
     PROFILE = "profile"
-    """Applies the profile of a running member again."""
+    """Applies the profile of a running node again."""
     WIPE = "wipe"
     """Erases disks."""
     REPLACE = "replacement"
-    """Rebuilds a dead member from its snapshot, on a new disk or another machine."""
+    """Rebuilds a dead node from its configuration backup, on a new disk or another machine."""
     ADD = "addition"
-    """Makes a system that the owner has installed a new member. It erases nothing."""
+    """Adds a system that the owner has installed as a new node. It erases nothing."""
     MOVE = "move"
-    """Empties a running member and switches it off, so that a replacement gives it new hardware."""
+    """Drains a running node and switches it off, so that a replacement gives it new hardware."""
     INSPECTION = "inspection"
     """Reads the hardware and disks of a machine with the live system."""
     REPAIR = "repair"
-    """Repeats the steps that resolve what earlier operations have left behind."""
+    """Repeats the unfinished steps of earlier operations."""
     UPDATE = "update"
-    """Installs the updates of a running member, and restarts it if they need that."""
+    """Installs the updates of a running node, and reboots it if they need that."""
     RESTART = "restart"
-    """Restarts a running member as an update would."""
+    """Reboots a running node as an update would."""
     MAINTENANCE = "maintenance"
-    """Empties a member for work on its hardware."""
+    """Drains a node for work on its hardware."""
     RETURN = "return"
     """Ends that maintenance."""
     GUESTS = "guests"
-    """Starts or restores guests of a member that has died."""
+    """Starts or restores guests of a node that has died."""
     HOMECOMING = "homecoming"
-    """Returns the guests that were rescued from it."""
+    """Failback: returns the guests that were rescued from the node."""
     SELFTEST = "selftest"
     """Installs a throwaway virtual machine like one of the hosts."""
 
@@ -76,7 +76,7 @@ _WORDS: Mapping[str, str] = {
 
 
 def kind_words(kind: str) -> str:
-    """What people read for a kind."""
+    """Return the name that people read for a kind of operation, like `removal` for `decommission`."""
     return _WORDS.get(kind, kind)
 
 
@@ -87,14 +87,14 @@ class Traits:
     done: str
     """The title of the notification."""
     running: str
-    """While it has not changed the state of its host."""
+    """The text while the operation runs and has not changed the state of its host."""
     stopped: str
-    """How it leaves a host whose state it has not changed."""
+    """The text after it has stopped without changing the state of its host."""
     again: str
     """The part of the host's page that starts it again."""
     again_label: str
     states: Sequence[State] = ()
-    """Those that it leads its host through."""
+    """The states that the operation leads its host through."""
     locks: str = "leaving the cluster"
     """What its host does while it holds the membership lock and does not join."""
 
@@ -229,34 +229,35 @@ BUILDS = frozenset(kind for kind, traits in TRAITS.items() if State.JOINING in t
 
 
 class Guests(StrEnum):
-    """What provd does with the guests of a member that leaves."""
+    """What provd does with the guests of a node that leaves."""
 
     STAY = "stay"
     """Nothing. HA can move its services."""
     MOVE = "move"
-    """It migrates them to other members while they run, and back after a rebuild."""
+    """It migrates them to other nodes while they run, and back after a rebuild."""
     RESTART = "restart"
     """Like `MOVE`, and shuts down those that cannot migrate live, like containers. They start again."""
 
     @classmethod
     def chosen(cls, *, move: bool, restart: bool) -> "Guests":
+        """Return the value for the operator's two options. `restart` only counts together with `move`."""
         return cls.STAY if not move else cls.RESTART if restart else cls.MOVE
 
 
 @frozen(kw_only=True)
 class Safeguards:
-    """What must hold before a member leaves. The checks decide it when the operation starts."""
+    """What must hold before a node leaves. The checks decide it when the operation starts."""
 
     ceph: bool = False
     """It runs Ceph, which must be able to do without it."""
     saved_settings: bool = False
-    """Its settings must have been saved."""
+    """Whether its configuration must have been backed up."""
     archive_room: int = 0
     """So many bytes of its other files must have been archived."""
     unarchived: frozenset[str] | None = None
     """Only these paths may lack room in the archive. None: no archive was promised."""
     no_guests: bool = False
-    """No guest may be lost, except those in `given_up`. False: the operator has given them all up."""
+    """No guest may be lost, except those in `given_up`. False: the operator has discarded them all."""
     given_up: frozenset[int] = frozenset()
     """The guests that the overridden checks have named."""
     sit_out: FinalBackupPlan | None = None
@@ -264,9 +265,12 @@ class Safeguards:
     overridden: tuple[str, ...] = ()
     """The names of the checks that need not pass again."""
     unread: tuple[str, ...] | None = None
-    """Those of them that could not look. None: an earlier release has started the operation."""
+    """The overridden checks that could not read their data.
+
+    None: an earlier release started the operation.
+    """
     stayed: frozenset[int] | None = None
-    """The guests that were on the member when it passed the gate. None: that is unknown."""
+    """The guests that were on the node when it passed the last checks before leaving. None: unknown."""
 
 
 @frozen(kw_only=True)
@@ -332,7 +336,7 @@ class OperationOptions:
 
 
 class Stage(StrEnum):
-    """How far a member has left its cluster."""
+    """How far a node has left its cluster."""
 
     ASKED = "asked"
     """It works as before."""
@@ -344,7 +348,7 @@ class Stage(StrEnum):
 
 @frozen(kw_only=True)
 class Departure:
-    """A member that an operation removes from its cluster."""
+    """A node that an operation removes from its cluster."""
 
     node: str
     nodeid: int
@@ -356,12 +360,12 @@ class Departure:
     stage: Stage
 
     @classmethod
-    def of(cls, member: Node, options: OperationOptions) -> "Departure":
-        """At its beginning."""
+    def of(cls, node: Node, options: OperationOptions) -> "Departure":
+        """Return the departure of this node in its first stage, with the options of the operation."""
         return cls(
-            node=member.name,
-            nodeid=member.nodeid,
-            votes=member.votes,
+            node=node.name,
+            nodeid=node.nodeid,
+            votes=node.votes,
             drain=options.drain,
             guests=options.guests,
             keep_entry=options.keep_entry,
@@ -402,14 +406,16 @@ class Operation:
     paused: str = ""
     """Why it waits until an operator resumes or cancels it. Empty: it does not."""
     test_minutes: int = 0
-    """As in `OperationOptions`."""
+    """The length of the memory test. 0: no hardware test."""
 
     @property
     def noun(self) -> str:
+        """The kind of the operation as people read it, like `removal`."""
         return kind_words(self.kind)
 
     @property
     def active(self) -> bool:
+        """Whether the operation has no outcome yet."""
         return self.outcome is None
 
     @property
@@ -419,6 +425,7 @@ class Operation:
 
     @property
     def detail(self) -> str:
+        """Why the operation failed or was cancelled, as one text with evidence and advice."""
         return str(self.reason)
 
     @property

@@ -1,4 +1,4 @@
-"""The records of an operation's steps, and of what operations have left behind on a host."""
+"""The records of an operation's steps, and of the unfinished steps of a host."""
 
 from datetime import datetime
 
@@ -26,6 +26,7 @@ class StepRow:
 
     @property
     def started(self) -> bool:
+        """Whether the step has a start time or an outcome."""
         return self.started_at is not None or self.outcome is not None
 
 

@@ -12,7 +12,7 @@ from attrs import frozen
 
 
 class Architecture(StrEnum):
-    """The values are keys of `pxe.loaders`."""
+    """The architecture of a firmware. The values are keys of `pxe.loaders`."""
 
     BIOS = "bios"
     X64 = "x64"
@@ -56,5 +56,8 @@ FIRMWARES: Mapping[int, Firmware] = {
 
 
 def firmware_of(numbers: Sequence[int]) -> Firmware | None:
-    """The first known number of a client (option 93 is a list, RFC 4578 §2.1)."""
+    """Return the firmware type for the first known number in DHCP option 93, or None.
+
+    The option is a list (RFC 4578 §2.1).
+    """
     return next((FIRMWARES[number] for number in numbers if number in FIRMWARES), None)

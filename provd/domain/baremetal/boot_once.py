@@ -17,6 +17,7 @@ _ARGUMENTS = re.compile(r"""[A-Za-z0-9 _.,:=/+@%~!*?^"'()\[\]{}<>-]{0,1000}""")
 
 
 def parse_arguments(text: str) -> str:
+    """Return the boot arguments if they are safe in an iPXE script, or raise `Invalid`."""
     if _ARGUMENTS.fullmatch(text) is None:
         raise Invalid("can have at most 1000 ASCII characters, and none of $ # | & ; ` \\", "arguments")
     return text
@@ -36,10 +37,14 @@ class BootOnce:
     """When the machine got its boot script. It gets only one."""
 
     def is_offered(self, at: datetime) -> bool:
-        """A clock that is behind `set_at` is wrong, so the time may be over."""
+        """Whether the machine gets this program at `at`: it has not booted it, and the offer has not expired.
+
+        A clock that is behind `set_at` is wrong, so the time may be over.
+        """
         return self.started_at is None and self.set_at - CLOCK_TOLERANCE <= at < self.until
 
     def serves_files(self, at: datetime) -> bool:
+        """Whether the machine may download the program's files: for `FILES_FOR` after its boot script."""
         return self.started_at is not None and (
             self.started_at - CLOCK_TOLERANCE <= at < self.started_at + FILES_FOR
         )

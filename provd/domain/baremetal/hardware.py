@@ -29,7 +29,10 @@ LEAST_GIB = 0.5
 
 
 def hardware_name(value: object) -> str:
-    """What a machine reported as a name, safe to store; empty if it is no text."""
+    """Return a name that a machine reported as one short line that is safe to store.
+
+    Empty if it is no text.
+    """
     return one_line(" ".join(value.split()), MAX_NAME) if isinstance(value, str) else ""
 
 
@@ -42,11 +45,12 @@ class Link:
 
     @property
     def key(self) -> str:
+        """The MAC address as text, which identifies the NIC across reports."""
         return str(self.mac)
 
     @property
     def described(self) -> str:
-        """`eno1 (1c:69:7a:aa:bb:cc)`"""
+        """The name with the MAC address, like `eno1 (1c:69:7a:aa:bb:cc)`."""
         return f"{self.name} ({self.mac})"
 
 
@@ -68,7 +72,7 @@ class Disk:
     other_serial: str = ""
     """SCSI and USB disks have a second one."""
     links: tuple[str, ...] = ()
-    """In /dev/disk/by-id."""
+    """Its links in /dev/disk/by-id."""
     as_in_udev: bool = True
     """False: udev may have another serial number for it, or another spelling."""
     size: int = 0
@@ -78,13 +82,16 @@ class Disk:
     system: bool = False
     """The installed system is on it."""
     contents: tuple[Content, ...] | None = None
-    """None: unknown."""
+    """What is on the disk. None: unknown."""
     root_pool: tuple[PoolMember, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`, if provd has read them."""
 
     @classmethod
     def of_udev(cls, properties: Mapping[str, object]) -> "Disk":
+        """Build a disk from its untrusted udev properties."""
+
         def text(key: str) -> str:
+            """Return a udev property as sanitized text, or an empty text if it is missing."""
             return hardware_name(properties.get(key))
 
         links = str(properties.get("DEVLINKS", "")).split()[:32]
@@ -104,28 +111,34 @@ class Disk:
 
     @property
     def serial_number(self) -> str:
-        """udev has no short serial number for virtio disks and eMMC."""
+        """The short serial number. virtio disks and eMMC have none in udev, so they use ID_SERIAL."""
         return self.serial or (self.serial_id if family(self.device) in ("vd", "mmcblk") else "")
 
     @property
     def blank(self) -> bool:
+        """Whether the disk is known to hold nothing."""
         return self.contents == ()
 
     @property
     def key(self) -> str:
-        """The same after a restart, which can change the device. Not unique without a serial number."""
+        """An identifier that survives a reboot: the serial number, else WWN, model or device.
+
+        A reboot can change the device. The key is not unique without a serial number.
+        """
         return self.serial or self.wwn or self.model or self.device
 
     @property
     def described(self) -> str:
-        """`/dev/sda (WDC WD40EFRX, serial WX1)`"""
+        """The device with model and serial number, like `/dev/sda (WDC WD40EFRX, serial WX1)`."""
         about = [self.model, f"serial {self.serial_number}" if self.serial_number else ""]
         inside = ", ".join(word for word in about if word)
         return f"{self.device} ({inside})" if inside else self.device
 
     @property
     def detailed(self) -> str:
-        """`/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool tank`"""
+        """The description with size and contents: `/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool
+        tank`.
+        """
         size = f", {wording.size(self.size)}" if self.size else ""
         return self.described + size + (f": {in_words(self.contents)}" if self.contents else "")
 
@@ -142,7 +155,7 @@ class Hardware:
     disks: tuple[Disk, ...] | None = None
     """None: the machine has not completed an installation yet."""
     memory_mib: int | None = None
-    """As reported by the kernel: slightly less than installed."""
+    """The memory as the kernel reports it: slightly less than installed."""
     processor: str = ""
     firmware: str = ""
     """Version and date of BIOS or UEFI."""
@@ -152,7 +165,10 @@ class Hardware:
     """Whether it booted without UEFI for its inspection. None: unknown."""
 
     def link_of(self, name: str | None, boot_mac: Mac) -> Link | None:
-        """The link with this name; by default the one with the registered MAC."""
+        """Return the NIC with this name or, if `name` is None, the one with `boot_mac`.
+
+        None: there is none.
+        """
         return next(
             (
                 link
@@ -168,18 +184,21 @@ _LISTED = re.compile(r"/dev/(([hs]|x?v)d[a-z]+|nvme\d+n\d+|cciss/c\d+d\d+)")
 
 
 def with_listed(known: tuple[Disk, ...] | None, listed: Iterable[Disk]) -> tuple[Disk, ...]:
-    """The disks that a member lists, with everything that the installer has reported about them."""
-    left, found = list(known or ()), []
+    """Merge the disks that a node lists with the `known` disks from the installer's report.
+
+    A known disk keeps its details. One that is not listed stays only if Proxmox VE never lists its kind.
+    """
+    unmatched, merged = list(known or ()), []
     for disk in listed:
-        same = next((one for one in left if one.key == disk.key), None)
+        same = next((candidate for candidate in unmatched if candidate.key == disk.key), None)
         if same is not None:
-            left.remove(same)
-        found.append(same or disk)
-    return (*found, *(disk for disk in left if not _LISTED.fullmatch(disk.device)))
+            unmatched.remove(same)
+        merged.append(same or disk)
+    return (*merged, *(disk for disk in unmatched if not _LISTED.fullmatch(disk.device)))
 
 
 def differences(before: Hardware, after: Hardware) -> Iterator[str]:
-    """What has changed, as `16 GiB less memory`. Unknown values are not compared."""
+    """Yield a phrase for each change of hardware, like `16 GiB less memory`. Unknown values are skipped."""
     if before.identity and after.identity and before.identity != after.identity:
         yield f"another machine, {after.product or 'of an unknown model'}"
     if before.memory_mib and after.memory_mib:
@@ -205,13 +224,14 @@ Part = TypeVar("Part", Disk, Link)
 
 
 def _exchanged(name: str, before: tuple[Part, ...], after: tuple[Part, ...]) -> Iterator[str]:
+    """Yield a phrase for each disk or NIC that is new or missing. Yields nothing if either list is empty."""
     if before and after:
         yield from (f"new {name} {part.described}" for part in _missing_in(before, after))
         yield from (f"missing {name} {part.described}" for part in _missing_in(after, before))
 
 
 def _missing_in(these: Iterable[Part], others: Iterable[Part]) -> Iterator[Part]:
-    """The parts of `others` that `these` lack. Parts with the same key are counted."""
+    """Yield the parts of `others` that `these` lack. Parts with the same key are counted."""
     left = Counter(part.key for part in these)
     for part in others:
         left[part.key] -= 1

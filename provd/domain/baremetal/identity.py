@@ -1,7 +1,7 @@
 """Recognizes the machine of a host by what its firmware and disks report.
 
-A MAC address is public and moves with its network card; UUID and serial numbers belong to the machine. Many
-mainboards have none, or the same placeholder as thousands of others. Placeholders neither match nor differ.
+A MAC address is public and moves with its NIC; UUID and serial numbers belong to the machine. Many mainboards
+have none, or the same placeholder as thousands of others. Placeholders neither match nor differ.
 """
 
 import hashlib
@@ -35,12 +35,12 @@ _PLACEHOLDER_SERIALS = frozenset(
         *("none", "null", "unknown", "invalid", "empty", "standard", "systemname", "systemproductname"),
     }
 )
-"""As `_plain` returns them."""
+"""Texts that mainboards report in place of a serial number, as `_plain` returns them."""
 _DIGITS = "0123456789" * 2
 
 
 def real_uuid(text: str) -> str | None:
-    """A system UUID in lower case; None if it is malformed or a placeholder."""
+    """Return a system UUID in lower case, or None if it is malformed or a placeholder."""
     uuid = text.strip().lower()
     if _UUID.fullmatch(uuid) is None or len(set(uuid) - {"-"}) <= 2:
         return None
@@ -48,20 +48,25 @@ def real_uuid(text: str) -> str | None:
 
 
 def _in_one_order(uuid: str) -> str:
-    """The same for both byte orders of the first three fields: firmware, iPXE and Linux disagree about it."""
+    """Return one form of the UUID for both byte orders of its first three fields.
+
+    Firmware, iPXE and Linux disagree about that order.
+    """
     return min(uuid, str(UUID(bytes_le=UUID(uuid).bytes)))
 
 
 def real_serials(texts: Iterable[str]) -> tuple[str, ...]:
-    """The serial numbers among `texts`, without placeholders and duplicates."""
+    """Return the serial numbers among `texts`, without placeholders and duplicates."""
     return tuple(dict.fromkeys(text.strip() for text in texts if _is_serial(_plain(text))))
 
 
 def _plain(serial: str) -> str:
+    """Return the serial number in lower case, with only its letters and digits."""
     return re.sub(r"[^0-9a-z]", "", serial.lower())
 
 
 def _is_serial(plain: str) -> bool:
+    """Whether a normalized text is a real serial number, and neither too short nor a placeholder."""
     return not (
         len(plain) < 4
         or len(set(plain)) == 1
@@ -77,32 +82,35 @@ class Identity:
 
     uuid: str = ""
     serials: tuple[str, ...] = ()
-    """Of system, mainboard and chassis: labels show any of them."""
+    """The serial numbers of system, mainboard and chassis: labels show any of them."""
     product: str = ""
     links: tuple[Link, ...] = ()
     disks: tuple[Disk, ...] = ()
-    """Known after an installation."""
+    """Its disks, which are known after an installation."""
 
     @property
     def key(self) -> str:
-        """A short name for this identity, so that an operator confirms the machine that was shown."""
+        """A short hash of this identity, so that an operator confirms the machine that was shown."""
         text = repr((self.uuid, self.serials, self.product, self.links))
         return hashlib.sha256(text.encode()).hexdigest()[:12]
 
     def has(self, mac: Mac) -> bool:
-        """Whether one of its network cards has this address."""
+        """Whether one of the machine's NICs has this MAC address."""
         return any(link.mac == mac for link in self.links)
 
     @property
     def described(self) -> str:
-        """`NUC11TNHi5, serial G6TN1234, UUID 1111…`"""
+        """Model, serial numbers and UUID, like `NUC11TNHi5, serial G6TN1234, UUID 1111…`."""
         serials = f"serial {' / '.join(self.serials)}" if self.serials else "no serial number"
         uuid = f"UUID {self.uuid}" if self.uuid else "no UUID"
         return ", ".join([self.product or "unknown model", serials, uuid])
 
 
 def parse_label(text: str) -> Identity:
-    """A serial number or UUID from a machine's label, or from its firmware setup."""
+    """Parse a serial number or UUID from a machine's label or firmware setup into an identity.
+
+    Raises `Invalid` for a placeholder, and for text that is too long or not printable.
+    """
     label = text.strip()
     if len(label) > LONGEST_SERIAL or not label.isprintable():
         raise Invalid(f"must be a serial number or UUID of at most {LONGEST_SERIAL} characters", "serial")
@@ -115,7 +123,7 @@ def parse_label(text: str) -> Identity:
 
 
 def best_label(*texts: str) -> str:
-    """The first serial number among `texts`, else the first UUID; empty if there is none."""
+    """Return the first serial number among `texts`, else the first UUID. Empty if there is none."""
     uuids = filter(None, map(real_uuid, texts))
     serials = real_serials(text for text in texts if _UUID.fullmatch(text.strip().lower()) is None)
     return next(iter((*serials, *uuids)), "")[:LONGEST_SERIAL]
@@ -129,11 +137,11 @@ class Match(StrEnum):
 
 
 def compare(known: Identity | None, seen: Identity) -> Match:
-    """Whether `seen` is the machine `known`.
+    """Decide whether `seen` is the machine `known`, another one, or unclear.
 
-    Another UUID or serial number means another machine; other disks or network cards do not. For a match, the
-    best known evidence must be repeated: serial numbers, then the UUID, which each network boot broadcasts,
-    then a disk.
+    Another UUID or serial number means another machine; other disks or NICs do not. For a match, the best
+    known evidence must be repeated: serial numbers, then the UUID, which each PXE boot broadcasts, then a
+    disk.
     """
     if known is None:
         return Match.UNCLEAR
@@ -191,36 +199,48 @@ class HostIdentity:
         return bool(set(map(_plain, label.serials)) & set(map(_plain, self.known.serials)))
 
     def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> "HostIdentity":
-        """`running` is the machine of the cluster member that is rebuilt, as its system reports it."""
+        """Return the record at the start of a rebuild, without an undecided machine.
+
+        `running` is the machine of the node that is rebuilt, as its system reports it. It becomes the
+        confirmed one if it matches the known machine, or if the match is unclear and none is confirmed.
+        """
         match = compare(self.known, running) if running is not None else Match.OTHER
         if match is Match.SAME or (match is Match.UNCLEAR and not self.confirmed):
             return HostIdentity(known=running, confirmed=True, trusts_first=trust_first)
         return evolve(self, undecided=None, trusts_first=trust_first)
 
     def after_request(self, machine: Identity) -> "HostIdentity":
-        """After `machine` has requested the answer file."""
+        """Return the record after `machine` has requested the answer file.
+
+        The machine is undecided unless it matches the confirmed one.
+        """
         if self.confirmed and compare(self.known, machine) is Match.SAME:
             return HostIdentity(known=machine, confirmed=True)
         return evolve(self, undecided=machine)
 
     def after_second_machine(self) -> "HostIdentity":
-        """After a second machine has requested the answer file that the first one got: which is the host?"""
+        """Return the record after a second machine has requested the answer file that the first one got.
+
+        Either could be the host, so the first one loses its trust and needs a confirmation.
+        """
         if self.undecided is not None:
             return evolve(self, trusts_first=False)
         return HostIdentity(known=self.known, undecided=self.known)
 
     def after_installation(self, disks: tuple[Disk, ...]) -> "HostIdentity":
-        """With the disks from the installer's report."""
+        """Return the record with the disks from the installer's report added to the installed machine."""
         if self.undecided is not None:
             return self.after_request(evolve(self.undecided, disks=disks))
         return evolve(self, known=evolve(self.known, disks=disks)) if self.known is not None else self
 
     def after_success(self) -> "HostIdentity":
-        """An installed machine that nobody had to confirm is remembered, but not trusted."""
+        """Return the record after a successful rebuild: an undecided machine becomes known, but not
+        confirmed.
+        """
         return self if self.undecided is None else HostIdentity(known=self.undecided)
 
     def question(self, state: State, *, must_confirm: bool) -> Question | None:
-        """What an operator has to decide while the host is in `state`."""
+        """Return what an operator has to decide about the machine while the host is in `state`, or None."""
         if self.undecided is None:
             return None
         if BOOTS[state] is Boots.INSTALLER and compare(self.known, self.undecided) is Match.OTHER:

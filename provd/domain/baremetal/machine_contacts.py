@@ -8,7 +8,7 @@ from provd.domain.hosts import Mac
 
 
 class Hop(StrEnum):
-    """The steps of a network boot in order. Some are optional."""
+    """The steps of a PXE boot in order. Some are optional."""
 
     DISCOVER = "discover"
     """The firmware sent a DHCP request, and provd replied (port 67)."""

@@ -29,9 +29,9 @@ class PowerState(StrEnum):
 class PowerAction(StrEnum):
     ON = "on"
     OFF = "off"
-    """At once, without asking the operating system."""
+    """Cuts the power at once, without asking the operating system."""
     RESET = "reset"
-    """At once."""
+    """Resets the machine at once."""
     NETWORK_BOOT = "network-boot"
     """At its next start, the machine boots from the network, once."""
 
@@ -67,6 +67,10 @@ class BootDeviceLocked(PowerFailed):
 
 
 def parse_url(text: str) -> str:
+    """Return an HTTP or HTTPS URL without a slash at its end.
+
+    Raises `Invalid`, also for a user or fragment.
+    """
     url = urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or url.username or url.fragment:
         raise Invalid(f"{text[:80]!r} is not an http or https URL like https://192.168.1.50")
@@ -91,7 +95,10 @@ def differs(attribute: "attrs.Attribute[Any]", value: object) -> bool:
 
 @frozen(kw_only=True)
 class Settings:
-    """In all texts, `{hostname}`, `{hostname_underscores}` and `{mac}` stand for those of the host."""
+    """The settings that all power drivers share.
+
+    In all texts, `{hostname}`, `{hostname_underscores}` and `{mac}` stand for those of the host.
+    """
 
     driver: str
     password: Secret | None = field(default=None, eq=False)
@@ -101,12 +108,12 @@ class Settings:
 
     @property
     def name(self) -> str:
-        """For messages."""
+        """The name of the driver in messages."""
         return self.driver
 
     @property
     def server(self) -> str | None:
-        """Its URL, if provd connects to it by HTTP."""
+        """The URL of the device if provd connects to it by HTTP, or else None."""
         return None
 
     @property
@@ -116,7 +123,10 @@ class Settings:
 
     @property
     def key(self) -> str:
-        """All settings but the password. It is saved for these only, and never sent to another address."""
+        """All settings but the password as JSON, which identifies the saved password.
+
+        The password is saved for these settings only, and never sent to another address.
+        """
         return json.dumps(
             attrs.asdict(evolve(self, password=None), filter=differs), default=str, sort_keys=True
         )
@@ -197,6 +207,7 @@ class Fence(Settings):
 
     @property
     def name(self) -> str:
+        """The agent with its address and outlet, for messages."""
         place = ", ".join(filter(None, [self.address, self.plug and f"outlet {self.plug}"]))
         return f"{self.agent} ({place})" if place else self.agent
 
@@ -229,6 +240,7 @@ class HttpCalls(Settings):
 
     @property
     def server(self) -> str:
+        """The URL that switches the machine on, which stands for the device's server."""
         return self.on
 
     @property
@@ -251,6 +263,7 @@ class Commands(Settings):
 
     @property
     def name(self) -> str:
+        """The file name of the program that switches the machine on, for messages."""
         return Path(self.on[0]).name
 
     @property
@@ -258,6 +271,7 @@ class Commands(Settings):
         return self.state is not None
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield a problem for each command that does not start with an absolute path."""
         for name in ("on", "off", "reset", "network_boot", "state"):
             command = getattr(self, name)
             if command is not None and not "".join(command[:1]).startswith("/"):
@@ -280,7 +294,7 @@ class WakeOnLan(Settings):
 
 
 HostPowerDriver = Redfish | Ipmi | Amt | Fence | HttpCalls | WakeOnLan
-"""Users of the API can set these. They must not run programs of their choice."""
+"""The drivers that users of the API can set. They must not run programs of their choice."""
 PowerDriver = HostPowerDriver | Commands
 
 SAFE_FENCE_OPTIONS = frozenset(
@@ -291,11 +305,11 @@ SAFE_FENCE_OPTIONS = frozenset(
         *("inet4_only", "inet6_only", "switch", "delay", "power_wait", "power_timeout", "login_timeout"),
     }
 )
-"""Others choose programs, files or arguments of ssh."""
+"""The options of fence agents that the API accepts. Others choose programs, files or arguments of ssh."""
 
 
 def host_driver_errors(driver: HostPowerDriver) -> Iterator[Problem]:
-    """What only server-types.yaml may have."""
+    """Yield the settings that only server-types.yaml may have: a password file and unsafe fence options."""
     if driver.password_file is not None:
         yield ("password_file",), "is only possible in server-types.yaml: send `password`"
     for option in driver.options if isinstance(driver, Fence) else ():
@@ -305,9 +319,10 @@ def host_driver_errors(driver: HostPowerDriver) -> Iterator[Problem]:
 
 
 def expand(driver: S, hostname: str, mac: str) -> S:
-    """The settings of a server type for one of its hosts."""
+    """Return the driver's settings with the host's name and MAC address in place of the placeholders."""
 
     def replace(value: Any) -> Any:
+        """Fill in the placeholders in a text, or in each text of a tuple. Other values stay as they are."""
         match value:
             case tuple():
                 return tuple(map(replace, value))
@@ -316,5 +331,5 @@ def expand(driver: S, hostname: str, mac: str) -> S:
                 return value.replace("{hostname}", hostname).replace("{mac}", mac)
         return value
 
-    names = [one.name for one in attrs.fields(type(driver))]
+    names = [attribute.name for attribute in attrs.fields(type(driver))]
     return evolve(driver, **{name: replace(getattr(driver, name)) for name in names})

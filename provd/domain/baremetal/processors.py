@@ -5,14 +5,14 @@ from enum import StrEnum
 
 
 class Processor(StrEnum):
-    """By Debian's names, as in the names of ISOs."""
+    """A processor architecture by its name in Debian, as in the names of ISOs."""
 
     AMD64 = "amd64"
     ARM64 = "arm64"
 
     @property
     def suffix(self) -> str:
-        """After the release in the name of an ISO."""
+        """What follows the release in the name of an ISO: `-arm64`, or nothing for amd64."""
         return "" if self is Processor.AMD64 else f"-{self}"
 
 
@@ -21,7 +21,10 @@ KERNEL_START = 1024
 
 
 def processor_of_kernel(header: bytes) -> Processor | None:
-    """`header`: at least the first `KERNEL_START` bytes of Linux. None: it is for neither."""
+    """Return the architecture of a Linux kernel image, or None if it is neither amd64 nor arm64.
+
+    `header` has at least the first `KERNEL_START` bytes of the image.
+    """
     if header[0x202:0x206] == b"HdrS":  # the x86 boot protocol
         return Processor.AMD64
     # A compressed kernel for arm64 lacks the magic number of its boot protocol, but both are EFI programs.

@@ -27,7 +27,7 @@ class DiskState(StrEnum):
 
 
 CHOSEN = frozenset(DiskState) - {DiskState.UNDECIDED, DiskState.KEPT}
-"""To be erased."""
+"""The states of the disks that were selected for erasure."""
 OVER = frozenset({DiskState.KEPT, DiskState.ERASED, DiskState.FAILED, DiskState.MISSING})
 
 
@@ -37,7 +37,7 @@ SAMPLES = "201 samples, from the first to the last sector"
 
 
 def verification(method: str) -> str:
-    """How the machine has verified that a disk is empty."""
+    """Return a sentence on how the machine has verified that a disk erased with this method is empty."""
     if method == OVERWRITE:
         return f"All visible sectors were overwritten with zeros, and {SAMPLES}, were read back as zeros"
     return f"The firmware of the drive erased it, and {SAMPLES}, no longer had what was written there before"
@@ -64,12 +64,13 @@ class WipedDisk:
 
     @classmethod
     def known(cls, disk: Disk, state: DiskState) -> "WipedDisk":
-        """A disk that the machine reported earlier."""
+        """Build the record of a disk that the machine reported earlier, in the given state."""
         names = tuple(filter(None, (disk.serial, disk.serial_id, disk.wwn, disk.wwn_id)))
         return cls(names=names, device=disk.device, model=disk.model, serial=disk.serial, state=state)
 
     @property
     def key(self) -> str:
+        """The name by which an operator selects the disk: its first identifier, or else its device."""
         return self.names[0] if self.names else self.device
 
     @property
@@ -78,11 +79,14 @@ class WipedDisk:
 
     @property
     def described(self) -> str:
-        """`/dev/sda (WDC WD40EFRX, serial WX1)`"""
+        """The device with model and serial number, like `/dev/sda (WDC WD40EFRX, serial WX1)`."""
         return Disk(device=self.device, model=self.model, serial=self.serial).described
 
     def after(self, state: DiskState, percent: int, text: str, at: datetime) -> "WipedDisk":
-        """After a report of the machine. `text` is why it failed, or the method and perhaps a doubt."""
+        """Return the record after a progress report of the machine. A disk in a final state does not change.
+
+        `text` is why it failed, or the method and perhaps a doubt.
+        """
         if self.state in OVER or (self.state, self.percent) == (state, percent):
             return self
         method, _, doubt = text.partition(": ")
@@ -100,19 +104,19 @@ class WipedDisk:
 @frozen(kw_only=True)
 class Wipe:
     disks: tuple[WipedDisk, ...]
-    """First those that the operator has seen, then those that the machine has."""
+    """At first the disks that the operator has seen, and later those that the machine reports."""
     offered_at: datetime | None = None
     offered_until: datetime | None = None
-    """When the machine may boot the live system. None: it has to leave its cluster first."""
+    """Until when the machine may boot the live system. None: it has to leave its cluster first."""
     machine: Identity | None = None
     """None: it does not run the live system yet."""
     boot: str = ""
-    """The start of the live system that reported `machine`."""
+    """Identifies the boot of the live system that reported `machine`."""
     ordered_at: datetime | None = None
     """When it was told to erase the disks. No other start of the live system is told that."""
     heard_at: datetime | None = None
     interrupted: bool = False
-    """The machine was restarted before all disks were erased."""
+    """The machine was rebooted before all disks were erased."""
     provd: str = ""
     """The version of provd."""
 
@@ -133,18 +137,22 @@ class Wipe:
         return bool(self.in_state(DiskState.UNDECIDED)) or not self.in_state(DiskState.WAITING)
 
     def described(self, *states: DiskState) -> str:
-        """`/dev/sda (WDC WD40EFRX, serial WX1), /dev/sdb`"""
+        """Describe the disks in these states, like `/dev/sda (WDC WD40EFRX, serial WX1), /dev/sdb`."""
         return ", ".join(disk.described for disk in self.in_state(*states))
 
     @property
     def is_over(self) -> bool:
+        """Whether the erasure was ordered, and each disk is erased, kept, failed or missing."""
         return self.ordered_at is not None and all(disk.state in OVER for disk in self.disks)
 
     def met(self, machine: Identity, boot: str, found: Sequence[WipedDisk]) -> "Wipe":
-        """Compare the disks that the machine has with the known ones, and keep the operator's decisions."""
+        """Return the wipe after the machine has reported its disks, keeping the operator's decisions.
+
+        A new disk is undecided, or kept if it is a USB drive. A selected disk that is absent is missing.
+        """
         disks, missing = [], list(self.disks)
         for disk in found:
-            known = next((one for one in missing if set(one.names) & set(disk.names)), None)
+            known = next((old for old in missing if set(old.names) & set(disk.names)), None)
             if known is not None:
                 missing.remove(known)
                 # Only the live system can tell that it is a USB drive. So the operator did not know it yet.
@@ -153,18 +161,24 @@ class Wipe:
                 disks.append(evolve(disk, state=DiskState.UNDECIDED if undecided else known.state))
             else:
                 disks.append(evolve(disk, state=DiskState.KEPT if disk.usb else DiskState.UNDECIDED))
-        lost = [evolve(one, state=DiskState.MISSING) for one in missing if one.state in CHOSEN]
+        lost = [evolve(old, state=DiskState.MISSING) for old in missing if old.state in CHOSEN]
         return evolve(self, disks=(*disks, *lost), machine=machine, boot=boot)
 
     def decided(self, erase: Collection[str]) -> "Wipe":
-        """Erase the disks with these keys, and keep the others. Raises `Invalid` for other keys."""
+        """Return the wipe with the disks in `erase` selected, and the others kept.
+
+        Raises `Invalid` for an unknown key, and `Conflict` if the erasure has begun.
+        """
         if self.ordered_at is not None:
             raise Conflict("the disks are being erased already")
         return evolve(self, disks=choose(self.disks, erase))
 
 
 def choose(disks: Iterable[WipedDisk], erase: Collection[str]) -> tuple[WipedDisk, ...]:
-    """Raises `Invalid` if there is no disk with one of these keys, or nothing to erase."""
+    """Mark the disks whose keys are in `erase` for erasure and the others as kept, and drop missing ones.
+
+    Raises `Invalid` if there is no disk with one of these keys, or nothing to erase.
+    """
     present = [disk for disk in disks if disk.state is not DiskState.MISSING]
     if unknown := sorted(set(erase) - {disk.key for disk in present}):
         raise Invalid(f"the machine has no disk {unknown[0]!r}", "disks")
@@ -176,13 +190,19 @@ def choose(disks: Iterable[WipedDisk], erase: Collection[str]) -> tuple[WipedDis
 
 
 def without_shared_names(disks: Sequence[WipedDisk]) -> list[WipedDisk]:
-    """Some manufacturers give many disks the same serial number."""
+    """Return the disks without the identifiers that several of them have.
+
+    Some manufacturers give many disks the same serial number.
+    """
     times = Counter(name for disk in disks for name in set(disk.names))
     return [evolve(disk, names=tuple(name for name in disk.names if times[name] == 1)) for disk in disks]
 
 
 def named(disks: Sequence[WipedDisk], boot: str) -> list[WipedDisk]:
-    """Disks without a serial number of their own get a name that is only valid until the next start."""
+    """Return the disks with unique names.
+
+    One without its own serial number gets a name for this boot only.
+    """
     return [
         disk if disk.names else evolve(disk, names=(f"{disk.device}@{boot}",))
         for disk in without_shared_names(disks)

@@ -11,17 +11,20 @@ from provd.domain.operations import Departure, Stage
 
 @frozen(kw_only=True)
 class Baseline:
-    """A node when the work on it began. It is stored as JSON, so each field needs a default."""
+    """The state of a node when an operation began. It is stored as JSON, so each field needs a default."""
 
     certificate: str = ""
-    """The fingerprint. Empty: provd knew no such node."""
+    """The fingerprint of its certificate. Empty: provd knew no such node."""
     host_keys: Sequence[str] = ()
     guests: Sequence[int] = ()
 
     def is_reinstalled(self, certificate: str, host_key: str) -> bool:
-        """The SSH host key decides if it can: certificates are renewed, and restored. Empty means unknown."""
+        """Whether the node's SSH host key, or else its certificate, differs from the recorded one.
+
+        The host key comes first, because certificates are renewed and restored. An empty value is unknown.
+        """
         shown = host_key.split()[:2]
-        if alike := [known for one in self.host_keys if (known := one.split()[:2])[:1] == shown[:1]]:
+        if alike := [known for key in self.host_keys if (known := key.split()[:2])[:1] == shown[:1]]:
             return shown not in alike
         return bool(self.certificate and certificate) and certificate != self.certificate
 
@@ -36,7 +39,11 @@ class Drift(Enum):
 def drift(
     baseline: Baseline, departure: Departure | None, entry: Node | None, *, is_reinstalled: bool
 ) -> Drift | None:
-    """For an operation that has not erased its host yet. `entry` is what the cluster lists now."""
+    """Return whether the node has joined or left the cluster without the operation's record showing it.
+
+    This is for an operation that has not erased its host yet. `entry` is what the cluster lists now. None:
+    the record fits.
+    """
     if entry is None:
         return Drift.LEFT if departure is not None and departure.stage is Stage.ASKED else None
     if departure is None:

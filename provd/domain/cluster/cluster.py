@@ -1,8 +1,8 @@
 """A Proxmox VE cluster and its votes.
 
-A cluster needs a majority of all votes, including those of offline members. Without this quorum, /etc/pve is
-read-only: no guest starts, no node joins or leaves, and nodes with HA services restart after a minute
-(pvecm(1), votequorum(5)). `quorum.py` says what happens to it while a member leaves or joins.
+A cluster needs a majority of all votes, including those of offline nodes. Without this quorum, /etc/pve is
+read-only: no guest starts, no node joins or leaves, and nodes with HA services reboot after a minute
+(pvecm(1), votequorum(5)). `quorum.py` says what happens to it while a node leaves or joins.
 """
 
 import re
@@ -21,19 +21,20 @@ from provd.domain.text.wording import guest_label
 
 @frozen(kw_only=True)
 class Node:
-    """A member, online or not."""
+    """A node of the cluster, online or not."""
 
     name: str
     nodeid: int
     votes: int = 1
     online: bool
     address: IPAddress | None = None
-    """The address of its API. None if the cluster only knows a name that no member has resolved."""
+    """The address of its API. None if the cluster only knows a name that no node has resolved."""
     links: Mapping[int, str] = MappingProxyType({})
-    """Corosync links: number to address, or to a name that all members can resolve."""
+    """Corosync links: number to address, or to a name that all nodes can resolve."""
 
     @property
     def addresses(self) -> frozenset[str]:
+        """The address of its API and those of its corosync links, as text."""
         return frozenset(str(address) for address in (self.address, *self.links.values()) if address)
 
 
@@ -41,15 +42,16 @@ class Node:
 class Cluster:
     name: str
     version: int
-    """The config_version in corosync.conf, which grows with every change of members."""
+    """The config_version in corosync.conf, which grows with every change of nodes."""
     quorate: bool
-    """As seen by the member that answered."""
+    """Whether the node that answered has quorum."""
     nodes: tuple[Node, ...]
     qdevice_votes: int = 0
     qdevice_online: bool = True
     """Whether its votes are present. They are always expected."""
 
     def node(self, name: str) -> Node | None:
+        """Return the node with this name, ignoring case, or None."""
         return next((node for node in self.nodes if node.name.lower() == name.lower()), None)
 
     @property
@@ -58,15 +60,16 @@ class Cluster:
 
     @property
     def is_frozen(self) -> bool:
-        """It lists enough nodes, but has no quorum. When corosync stops, pmxcfs keeps its last list.
+        """Whether the node list is stale: enough nodes seem online for a majority, but there is no quorum.
 
-        A QDevice does not count: it can be online, and give its vote to the other side.
+        When corosync stops, pmxcfs keeps its last list. A QDevice does not count: it can be online, and give
+        its vote to the other side.
         """
         return not self.quorate and sum(node.votes for node in self.nodes if node.online) >= self.quorum
 
     @property
     def has_lowered_votes(self) -> bool:
-        """It has quorum without a majority, as after `pvecm expected`."""
+        """Whether the cluster has quorum without a majority, as after `pvecm expected`."""
         return self.quorate and bool(self.offline) and self.spare_votes() < 0
 
     @property
@@ -79,21 +82,24 @@ class Cluster:
         return self.expected_votes // 2 + 1
 
     def votes_without(self, away: Collection[str] = ()) -> int:
-        """The present votes without the nodes in `away`."""
+        """Return the votes of the online nodes and QDevice, without the nodes in `away`."""
         gone = {name.lower() for name in away}
         there = (node.votes for node in self.nodes if node.online and node.name.lower() not in gone)
         return sum(there) + (self.qdevice_votes if self.qdevice_online else 0)
 
     def spare_votes(self, away: Collection[str] = ()) -> int:
-        """How many more votes can be lost. Negative without quorum."""
+        """Return how many more votes can be lost while the nodes in `away` are gone.
+
+        Negative: no majority.
+        """
         return self.votes_without(away) - self.quorum
 
     def without_node(self, name: str) -> "Cluster":
-        """The cluster after the removal of `name`."""
+        """Return the cluster as it would be after the removal of this node."""
         return evolve(self, nodes=tuple(node for node in self.nodes if node.name.lower() != name.lower()))
 
     def with_back(self, names: Collection[str]) -> "Cluster":
-        """The cluster with the listed nodes among `names` online again."""
+        """Return the cluster as it would be with the nodes in `names` online again."""
         if not names:
             return self
         back = {name.lower() for name in names}
@@ -102,7 +108,7 @@ class Cluster:
         return evolve(there, quorate=there.spare_votes() >= 0)
 
     def with_off(self, names: Collection[str]) -> "Cluster":
-        """The cluster after the listed nodes among `names` were switched off."""
+        """Return the cluster as it would be after the nodes in `names` were switched off."""
         gone = {name.lower() for name in names}
         nodes = tuple(
             evolve(node, online=node.online and node.name.lower() not in gone) for node in self.nodes
@@ -110,9 +116,9 @@ class Cluster:
         return evolve(self, nodes=nodes, quorate=self.quorate and self.spare_votes(names) >= 0)
 
     def survives_newcomer(self, votes: int = 1, away: Collection[str] = ()) -> bool:
-        """Whether the other members keep their quorum while a new node is expected but not online yet.
+        """Whether the other nodes keep their quorum while a new node is expected but not online yet.
 
-        Always false for a cluster of one, whose only member waits for the new node.
+        Always false for a cluster of one, whose only node waits for the new one.
         """
         return self.votes_without(away) >= (self.expected_votes + votes) // 2 + 1
 
@@ -130,12 +136,12 @@ class Guest:
 
     @property
     def label(self) -> str:
-        """`100 web`"""
+        """The ID and name, like `100 web`."""
         return guest_label(self.vmid, self.name)
 
     @property
     def described(self) -> str:
-        """`100 web (running)`"""
+        """The ID and name with the status or `template`, like `100 web (running)`."""
         return f"{self.label} ({'template' if self.template else self.status})"
 
 
@@ -162,7 +168,7 @@ class HaService:
 
     @property
     def vmid(self) -> int:
-        """0 for a service that is no guest."""
+        """The ID of the service's guest, or 0 for a service that is no guest."""
         number = self.sid.rpartition(":")[2]
         return int(number) if number.isdecimal() else 0
 
@@ -193,6 +199,7 @@ class ReplicationJob:
         return not self.disabled and not self.removing
 
     def involves(self, node: str) -> bool:
+        """Whether the node is the source or the target of the job."""
         return node.lower() in (self.source.lower(), self.target.lower())
 
     def __str__(self) -> str:
@@ -215,9 +222,11 @@ class HaRule:
     """The rule is negative: its services keep away from its nodes."""
 
     def allows(self, node: str) -> bool:
+        """Whether the rule permits this node: one of its nodes or, for a negative rule, any other."""
         return (node in self.nodes) != self.avoids
 
     def written_without(self, node: str) -> str:
+        """Return the rule's node list with priorities, like `pve1:2,pve2`, without this node."""
         entries = (entry.strip() for entry in self.written.split(","))
         return ",".join(
             entry for entry in entries if entry and entry.partition(":")[0].lower() != node.lower()
@@ -298,7 +307,7 @@ FIELDS = {
 
 @frozen(kw_only=True)
 class Survey:
-    """All data about a cluster from one moment, read through one member.
+    """All data about a cluster from one moment, read through one node.
 
     Inaccessible fields are None, and `unseen` has the reason by field name. They are never empty instead:
     without VM.Audit, the API returns an empty list of guests (pve-manager 9).
@@ -306,9 +315,9 @@ class Survey:
 
     at: datetime
     asked: str
-    """`name (address)` of the member that answered."""
+    """`name (address)` of the node that answered."""
     release: str
-    """The release of the member that answered, like `9.1.4`."""
+    """The release of the node that answered, like `9.1.4`."""
     cluster: Cluster | None
     """None: the node is not in a cluster."""
     guests: tuple[Guest, ...] | None
@@ -319,7 +328,7 @@ class Survey:
     replication: tuple[ReplicationJob, ...] | None
     storages: tuple[Storage, ...] | None
     tasks: tuple[Task, ...] | None = ()
-    """Those on the online nodes."""
+    """The tasks that run on the online nodes."""
     ceph_nodes: frozenset[str] | None
     """Nodes that are known to have a Ceph daemon."""
     ceph_unread: Mapping[str, str] = MappingProxyType({})
@@ -328,37 +337,37 @@ class Survey:
     releases: Mapping[str, str] = MappingProxyType({})
     """The release of each node that reported it."""
     processors: Mapping[str, Processor] = MappingProxyType({})
-    """The same for processors."""
+    """The processor architecture of each node that reported it."""
     unseen: Mapping[str, str] = MappingProxyType({})
     denied: frozenset[str] = frozenset()
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
     expected_back: frozenset[str] = frozenset()
     """Nodes that running operations add, remove or keep offline."""
     servers: Servers = field(factory=Servers, eq=False)
-    """provd's own record at that moment."""
+    """provd's own record of the infrastructure guests at that moment."""
 
     def runs_ceph(self, node: Node) -> bool:
         return node.name.lower() in {name.lower() for name in self.ceph_nodes or ()}
 
     def why_ceph_is_unknown(self, node: Node) -> str:
-        """Why `node` may have data of Ceph although it is not listed. Empty: it has none.
+        """Return why provd cannot tell whether the node has data of Ceph. Empty: it can tell.
 
         An offline node cannot be asked. It only counts if the cluster may have a storage on Ceph.
         """
         if self.ceph_nodes is None:
             return self.unseen.get("ceph_nodes", "the cluster did not report it")
-        in_use = self.storages is None or any(one.kind in ("rbd", "cephfs") for one in self.storages)
+        in_use = self.storages is None or any(storage.kind in ("rbd", "cephfs") for storage in self.storages)
         return self.ceph_unread.get(node.name, "") if node.online or in_use else ""
 
     def with_back(self, names: Collection[str]) -> "Survey":
-        """With the cluster from `Cluster.with_back`."""
+        """Return the survey with the nodes in `names` online again, and listed in `expected_back`."""
         if self.cluster is None:
             return self
         return evolve(self, cluster=self.cluster.with_back(names), expected_back=frozenset(names))
 
 
 def parse_cluster_name(text: str) -> str:
-    """Raises `Invalid` for a name that `pvecm create` rejects."""
+    """Return the cluster name, or raise `Invalid` if `pvecm create` would reject it."""
     if re.fullmatch(r"[A-Za-z0-9]([A-Za-z0-9-]{0,13}[A-Za-z0-9])?", text) is None:
         raise Invalid(
             "a cluster's name has up to 15 letters and digits, and hyphens between them",
@@ -368,5 +377,5 @@ def parse_cluster_name(text: str) -> str:
 
 
 def program_of(kind: str) -> str:
-    """The program that manages a guest of this kind."""
+    """Return the program that manages a guest of this kind: `pct` or `qm`."""
     return "pct" if kind == "lxc" else "qm"

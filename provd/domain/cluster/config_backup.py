@@ -1,4 +1,4 @@
-"""What provd has read from a cluster member, so that it can come back as itself."""
+"""Configuration backups: what provd has read from a node, so that it can restore the node."""
 
 from datetime import datetime, timedelta
 
@@ -13,7 +13,7 @@ from provd.domain.recovery.last_node import Revival
 
 ARCHIVE_LIVES = timedelta(days=30)
 OUTDATED_AFTER = timedelta(days=3)
-"""A replacement warns of settings that provd has not confirmed for so long."""
+"""A replacement warns of a configuration backup that provd has not confirmed for this long."""
 
 SAVING = BackgroundJob(
     name="snapshots",
@@ -39,6 +39,7 @@ class CephServices:
     """The kinds other than OSDs: mon, mgr, mds."""
 
     def __or__(self, newer: "CephServices") -> "CephServices":
+        """Merge two records: the daemons of both, and the release of `newer` if it has one."""
         daemons = tuple(sorted({*self.daemons, *newer.daemons}))
         return CephServices(release=newer.release or self.release, daemons=daemons)
 
@@ -65,18 +66,21 @@ class Membership:
 
 @frozen(kw_only=True)
 class NodeFacts:
-    """Stored as plain JSON, so each field needs a default, and none may be secret."""
+    """What a configuration backup records besides files.
+
+    It is stored as plain JSON, so each field needs a default, and none may be secret.
+    """
 
     membership: Membership = Membership()
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
-    """How much of the snapshot the operator wants back."""
+    """How much of the configuration backup the operator wants back."""
     guests: tuple[int, ...] = ()
     cards: dict[str, str] | None = None
-    """On other hardware: the MAC address of the card that takes each old name."""
+    """On other hardware: the MAC address of the NIC that takes each old name."""
     revival: Revival | None = None
     half_restored: bool = False
-    """It was taken while another snapshot was pinned, so it may lack what that one has."""
+    """It was taken while another configuration backup was pinned, so it may lack what that one has."""
     half_revived: bool = False
     """The same holds for its configuration of the cluster."""
 
@@ -91,22 +95,23 @@ class ConfigBackup:
     has_archive: bool
     """Whether the node's files were saved."""
     pinned: bool
-    """The host is being restored from it. Until that is complete, no newer snapshot takes its place."""
+    """The host is being restored from it. Until that is complete, no newer backup takes its place."""
     missing: str | None
     """What the new system does not have, as JSON. None: not compared yet."""
     changes: tuple[str, ...] | None = None
-    """What differs from the regular snapshot before it. None: an operation took it."""
+    """What differs from the regular backup before it. None: an operation took it."""
     tree: int | None = None
     """The ID of its files. None: it has none, or an earlier release has stored them as one tar.gz file."""
     lost: tuple[str, ...] = ()
-    """The essential files of the regular snapshot before it that it does not have."""
+    """The essential files of the regular backup before it that it does not have."""
     held: bool = False
     """It is kept longer, because the one after it has lost essential files."""
     damaged: bool = False
-    """When it was read last."""
+    """Whether it was damaged when it was last read."""
 
     @property
     def is_regular(self) -> bool:
+        """Whether it is a regular backup, and not one that an operation took."""
         return self.changes is not None
 
 
@@ -117,22 +122,24 @@ class Archive:
     id: int
     host_id: HostId
     registered_at: datetime
-    """Of the host. After a restore of the database, another host can get the same ID."""
+    """When the host was registered. After a restore of the database, another host can get the same ID."""
     operation_id: OperationId
     started_at: datetime
-    """Of the operation, for the same reason."""
+    """When the operation started, for the same reason."""
     taken_at: datetime
     tree: int
     files: int
     size: int
-    """Of all files, in bytes."""
+    """The size of all files, in bytes."""
 
     @property
     def expires_at(self) -> datetime:
         return self.taken_at + ARCHIVE_LIVES
 
     def is_of(self, host: Host) -> bool:
+        """Whether the archive belongs to this host, by its ID and time of registration."""
         return (self.host_id, self.registered_at) == (host.id, host.registered_at)
 
     def is_from(self, operation: Operation) -> bool:
+        """Whether this operation made the archive, by its ID and start time."""
         return (self.operation_id, self.started_at) == (operation.id, operation.started_at)

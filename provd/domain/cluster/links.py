@@ -18,9 +18,9 @@ from provd.domain.provisioning.network import IPInterface
 class CorosyncLink:
     number: int
     peers: tuple[IPAddress, ...]
-    """The addresses of the members."""
+    """The addresses of the nodes."""
     is_management: bool
-    """Members use the address of their API on it."""
+    """Whether nodes use the address of their API on this link."""
 
     def __str__(self) -> str:
         return f"link {self.number}" + (f" ({', '.join(map(str, self.peers[:3]))})" if self.peers else "")
@@ -47,7 +47,7 @@ class Fit(IntEnum):
 
 
 def literal(text: str) -> IPAddress | None:
-    """None if `text` is a host name."""
+    """Parse the text as an IP address. Returns None if it is a host name."""
     try:
         return ip_address(text)
     except ValueError:
@@ -55,23 +55,27 @@ def literal(text: str) -> IPAddress | None:
 
 
 def link_names(cluster: Cluster) -> Sequence[str]:
-    """The host names that corosync.conf has in place of addresses."""
+    """Return the host names that corosync.conf has in place of addresses."""
     return sorted({text for node in cluster.nodes for text in node.links.values() if literal(text) is None})
 
 
 def corosync_links(cluster: Cluster, names: Mapping[str, IPAddress]) -> Sequence[CorosyncLink]:
-    """`names` has the addresses of all `link_names`."""
+    """Return the cluster's corosync links with the addresses of its nodes, or an empty link 0 if it has none.
+
+    `names` has the addresses of all `link_names`.
+    """
     links = []
     for number in sorted({number for node in cluster.nodes for number in node.links}):
         nodes = [node for node in cluster.nodes if number in node.links]
         peers = tuple(literal(node.links[number]) or names[node.links[number]] for node in nodes)
-        # The address of an offline member may only be a copy of its first link.
+        # The address of an offline node may only be a copy of its first link.
         is_management = any(node.online and node.address in peers for node in nodes)
         links.append(CorosyncLink(number=number, peers=peers, is_management=is_management))
     return links or [CorosyncLink(number=0, peers=(), is_management=True)]
 
 
 def fit(link: CorosyncLink, address: HostAddress) -> Fit | None:
+    """Return why the host's address suits the corosync link, or None if it does not."""
     own = address.interface
     if own is not None and any(peer.version != own.version for peer in link.peers):
         return None
@@ -83,7 +87,10 @@ def fit(link: CorosyncLink, address: HostAddress) -> Fit | None:
 
 
 def assign(links: Sequence[CorosyncLink], addresses: Sequence[HostAddress]) -> Mapping[int, HostAddress]:
-    """The best address for each link number that has one. Among equals, the earlier address wins."""
+    """Return the best address for each link number, using each address once.
+
+    Links without a suitable address are left out. Among equals, the earlier address wins.
+    """
     chosen: dict[int, HostAddress] = {}
     for wanted in Fit:
         for link in links:
@@ -97,7 +104,10 @@ def assign(links: Sequence[CorosyncLink], addresses: Sequence[HostAddress]) -> M
 def host_addresses(
     present: Sequence[IPInterface], management: IPAddress | None, declared: Sequence[IPAddress]
 ) -> Sequence[HostAddress]:
-    """The choices for `assign`. Addresses that are not `present` are alone in their network."""
+    """Return the addresses that a host could use for corosync: management, declared, then all others.
+
+    Addresses that are not `present` are alone in their network.
+    """
     known = {interface.ip: interface for interface in present}
     return [
         HostAddress(

@@ -1,4 +1,4 @@
-"""Whether a cluster keeps its quorum while a member leaves or joins. `cluster.py` counts the votes."""
+"""Whether a cluster keeps its quorum while a node leaves or joins. `cluster.py` counts the votes."""
 
 from collections.abc import Callable, Collection
 from enum import Enum, auto
@@ -12,19 +12,25 @@ WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `
 """Follows the advice `pvecm expected`, because corosync always expects the votes of a QDevice."""
 
 RESET_VOTES = "corosync-cfgtool -R"
-"""On any node, it gives all nodes their configured votes again."""
+"""The command that, on any node, gives all nodes their configured votes again."""
 
 
 def regain_command(cluster: Cluster) -> str:
-    """What gives the running nodes quorum. corosync always expects the votes of a QDevice."""
+    """Return the shell command that gives the running nodes quorum again.
+
+    With a QDevice it raises a node's votes, because corosync always expects the votes of a QDevice.
+    """
     if cluster.qdevice_votes:
         return f"corosync-quorumtool -v {cluster.expected_votes}"
     return f"pvecm expected {cluster.votes_without()}"
 
 
 def after_restart(cluster: Cluster) -> str:
-    """corosync keeps lowered votes only in memory, and `pve-guests` waits for quorum without a limit."""
-    survivors = " or ".join(one.name for one in cluster.nodes if one.online)
+    """Return the warning that a surviving node loses quorum at its next reboot, and how to regain it.
+
+    corosync keeps lowered votes only in memory, and `pve-guests` waits for quorum without a limit.
+    """
+    survivors = " or ".join(node.name for node in cluster.nodes if node.online)
     return (
         f"If {survivors} restarts, it has no quorum and starts no guest, not even a router or provd itself. "
         f"Then make sure that the offline nodes are still off, and run `{regain_command(cluster)}` at its "
@@ -33,32 +39,33 @@ def after_restart(cluster: Cluster) -> str:
 
 
 class Quorum(Enum):
-    """What the other members face while one leaves or joins."""
+    """What happens to the quorum of the other nodes while one leaves or joins."""
 
     KEPT = auto()
     BRIEFLY_LOST = auto()
-    """For seconds: until the expected votes are lowered, or the new member votes."""
+    """Lost for seconds: until the expected votes are lowered, or the new node votes."""
     BUSY = auto()
-    """Kept as soon as provd has finished its changes to other members."""
+    """Kept as soon as provd has finished its changes to other nodes."""
     NONE = auto()
     """The cluster has no quorum now."""
     LAST_MEMBER = auto()
-    """There are no other members."""
+    """There are no other nodes."""
     MEMBERS_OFFLINE = auto()
     IN_MAINTENANCE = auto()
-    """It needs the vote of a member that an operator can switch off at any time."""
+    """It needs the vote of a node that an operator can switch off at any time."""
     QDEVICE_OFFLINE = auto()
     VOTE_EXPECTED = auto()
-    """The vote of the leaving member is needed, and provd cannot lower the expected votes."""
+    """The vote of the leaving node is needed, and provd cannot lower the expected votes."""
 
     @property
     def allows_change(self) -> bool:
+        """Whether the node may leave or join now: quorum is kept, or only lost for seconds."""
         return self in (Quorum.KEPT, Quorum.BRIEFLY_LOST)
 
 
 @frozen(kw_only=True)
 class RequiredVotes:
-    """What the others must still have when a node restarts."""
+    """The votes that the other nodes must still have when a node reboots."""
 
     count: int = 0
     absent: frozenset[int] = frozenset()
@@ -78,12 +85,12 @@ def quorum_without(
     *,
     can_lower_expected: bool,
 ) -> Quorum:
-    """While the member `name` is away, before it is removed.
+    """Return what happens to the quorum while the node `name` is away, before it is removed.
 
-    `changing` are members that other operations change: they may be offline now, and will be back or removed.
-    `off` are members in maintenance.
+    `changing` are nodes that other operations change: they may be offline now, and will be back or removed.
+    `off` are nodes in maintenance.
     """
-    return _counting(
+    return _apply_rule(
         partial(_without, name=name, can_lower_expected=can_lower_expected), cluster, changing, off
     )
 
@@ -97,32 +104,36 @@ def quorum_with_newcomer(
     votes: int,
     keep_entry: bool,
 ) -> Quorum:
-    """From the moment the cluster lists `name` until it votes. Its former entry is removed before.
+    """Return what happens to the quorum from the moment the cluster lists the node `name` until it votes.
 
-    `keep_entry`: the former entry stays, so its votes are expected already.
+    Its former entry is removed before. With `keep_entry` it stays, so its votes are expected already.
     """
-    return _counting(
+    return _apply_rule(
         partial(_with_newcomer, name=name, votes=votes, keep_entry=keep_entry), cluster, changing, off
     )
 
 
-def _counting(
+def _apply_rule(
     rule: Callable[[Cluster, Collection[str]], Quorum],
     cluster: Cluster,
     changing: Collection[str],
     off: Collection[str],
 ) -> Quorum:
-    """Apply the rule to the cluster as it is, and then without the members in maintenance."""
+    """Apply a quorum rule to the cluster as it is, and then without the nodes in maintenance (`off`).
+
+    Returns `IN_MAINTENANCE` if the rule only passes with their votes.
+    """
     passing, gone = (Quorum.KEPT, Quorum.BRIEFLY_LOST, Quorum.BUSY), {name.lower() for name in off}
-    found = rule(cluster, changing)
-    if found not in passing or not any(node.name.lower() in gone for node in cluster.nodes):
-        return found
-    found = rule(cluster.with_off(off), [name for name in changing if name.lower() not in gone])
-    return found if found in passing else Quorum.IN_MAINTENANCE
+    quorum = rule(cluster, changing)
+    if quorum not in passing or not any(node.name.lower() in gone for node in cluster.nodes):
+        return quorum
+    quorum = rule(cluster.with_off(off), [name for name in changing if name.lower() not in gone])
+    return quorum if quorum in passing else Quorum.IN_MAINTENANCE
 
 
 def _without(cluster: Cluster, changing: Collection[str], *, name: str, can_lower_expected: bool) -> Quorum:
-    changing = {each.lower() for each in changing} - {name.lower()}
+    """Return what happens to the quorum while the node `name` is away, ignoring maintenance."""
+    changing = {node.lower() for node in changing} - {name.lower()}
     settled = cluster.with_back(changing)
     others = settled.without_node(name)
     if not others.nodes:
@@ -145,6 +156,7 @@ def _without(cluster: Cluster, changing: Collection[str], *, name: str, can_lowe
 def _with_newcomer(
     cluster: Cluster, changing: Collection[str], *, name: str, votes: int, keep_entry: bool
 ) -> Quorum:
+    """Return what happens to the quorum while the node `name` joins, ignoring maintenance."""
     if keep_entry and cluster.node(name) is not None:
         return Quorum.KEPT
     settled = cluster.with_back(changing)

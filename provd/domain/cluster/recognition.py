@@ -1,4 +1,4 @@
-"""Recognizes the machine of a cluster member, whatever its host is called in provd."""
+"""Recognizes the machine of a cluster node, whatever its host is called in provd."""
 
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
@@ -13,19 +13,20 @@ from provd.domain.hosts import Mac
 
 @frozen(kw_only=True)
 class NodeMachine:
-    """What provd has seen of a member. It stays known while the member is offline."""
+    """What provd has seen of a node's machine. It stays known while the node is offline."""
 
     name: str
     cluster: str = ""
     """Empty until the cluster has listed it."""
     addresses: tuple[str, ...] = ()
     machine: Identity = Factory(Identity)
-    """It has no network cards until provd has read them."""
+    """It has no NICs until provd has read them."""
     read_at: datetime | None = None
     former: bool = False
     """provd no longer manages its cluster, which may still run."""
 
     def is_called(self, name: str) -> bool:
+        """Whether the node has this name, ignoring case."""
         return self.name.lower() == name.lower()
 
     def __str__(self) -> str:
@@ -38,58 +39,63 @@ class Recognized:
     evidence: str
     """What both have: `the network card 02:00:00:00:00:05`."""
     certain: bool = False
-    """The member has the card from which the host boots. Other machines may share everything else."""
+    """The node has the NIC from which the host boots. Other machines may share everything else."""
 
 
 @frozen(kw_only=True)
 class Lookup:
-    """The search for a host's machine among all members."""
+    """The result of the search for a host's machine among all nodes."""
 
     survey: Survey | str | None = None
-    """Or the reason why there is none. None: provd has no cluster."""
+    """The cluster's data, or the reason why there is none. None: provd has no cluster."""
     found: Recognized | None = None
     namesake: Identity = Factory(Identity)
-    """The machine of the member that has the name of the host, as far as it is known."""
+    """The machine of the node that has the name of the host, as far as it is known."""
     unread: Mapping[str, str] = MappingProxyType({})
-    """Members with other names whose cards are unknown, each with the reason."""
+    """Nodes with other names whose NICs are unknown, each with the reason."""
 
     def node(self, name: str) -> Node | None:
-        """The member that the cluster lists with this name."""
+        """Return the node that the cluster lists with this name, or None."""
         cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
         return cluster.node(name) if cluster is not None else None
 
     def is_only_node(self, name: str) -> bool:
+        """Whether the cluster consists of only the node with this name."""
         cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
         return cluster is not None and list(cluster.nodes) == [cluster.node(name)]
 
 
 def recognize(
-    members: Sequence[NodeMachine],
+    nodes: Sequence[NodeMachine],
     name: str,
     mac: Mac,
     machine: Identity | None,
     addresses: Collection[str],
 ) -> Recognized | None:
-    """The member whose machine the host `name` is. What several members share identifies none of them."""
-    if owners := [one for one in members if one.machine.has(mac)]:
-        owner = min(owners, key=lambda one: (one.former, not one.is_called(name)))
+    """Return the node that runs on the machine of the host `name`, with the evidence, or None.
+
+    It compares the boot MAC, then other NICs, the serial number or UUID, and IP addresses. Apart from the
+    boot MAC, what several nodes share identifies none of them.
+    """
+    if owners := [node for node in nodes if node.machine.has(mac)]:
+        owner = min(owners, key=lambda node: (node.former, not node.is_called(name)))
         return Recognized(owner, f"the network card {mac}", certain=True)
     # Disks move between machines.
     machine = evolve(machine or Identity(), disks=())
-    matches = {one: compare(machine, one.machine) for one in members}
-    possible = [one for one in members if matches[one] is not Match.OTHER]
+    matches = {node: compare(machine, node.machine) for node in nodes}
+    possible = [node for node in nodes if matches[node] is not Match.OTHER]
     candidates = {
-        f"the network card {link.mac}": [one for one in possible if one.machine.has(link.mac)]
+        f"the network card {link.mac}": [node for node in possible if node.machine.has(link.mac)]
         for link in machine.links
     }
     label = (
         f"the serial number {' / '.join(machine.serials)}" if machine.serials else f"the UUID {machine.uuid}"
     )
-    candidates[label] = [one for one in possible if matches[one] is Match.SAME]
-    # A DHCP server can give an address to another machine, so known cards take precedence.
-    unread = [one for one in possible if not one.machine.links]
+    candidates[label] = [node for node in possible if matches[node] is Match.SAME]
+    # A DHCP server can give an address to another machine, so known NICs take precedence.
+    unread = [node for node in possible if not node.machine.links]
     for address in addresses:
-        candidates[f"the address {address}"] = [one for one in unread if address in one.addresses]
+        candidates[f"the address {address}"] = [node for node in unread if address in node.addresses]
     return next(
         (Recognized(found[0], shared) for shared, found in candidates.items() if len(found) == 1), None
     )

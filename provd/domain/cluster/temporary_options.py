@@ -9,13 +9,14 @@ UNRECORDED = "a volume"
 @frozen
 class TemporaryOption:
     key: str
-    """Of the volume, such as `mp0`."""
+    """The key of the volume, such as `mp0`."""
     name: str
     value: str
     original: str | None
     """None if the owner has not set it."""
 
     def applied_to(self, line: str) -> str:
+        """Return a volume's configuration line with the option set to its temporary value."""
         return self._with_value(line, self.value)
 
     def undone_in(self, line: str) -> str:
@@ -24,6 +25,7 @@ class TemporaryOption:
         return self._with_value(line, self.original) if is_applied else line
 
     def _with_value(self, line: str, value: str | None) -> str:
+        """Return a volume's configuration line with the option set to `value`, or removed for None."""
         parts = [part for part in line.split(",") if not part.startswith(f"{self.name}=")]
         return ",".join(parts if value is None else [*parts, f"{self.name}={value}"])
 

@@ -4,7 +4,7 @@ from enum import StrEnum
 
 
 class Untested(StrEnum):
-    """Each is also the name of the check that asks for the consent."""
+    """An untested feature. Each value is also the name of the check that asks for the consent."""
 
     CEPH = "ceph"
     QDEVICE = "qdevice"

@@ -12,12 +12,12 @@ class Content:
     kind: str
     """The type that blkid(8) reports."""
     label: str = ""
-    """That of a physical volume is the name of its volume group."""
+    """Its label. That of a physical volume is the name of its volume group."""
     mount_point: str = ""
     """A mounted file system has it in place of its label."""
 
     def __str__(self) -> str:
-        """`ZFS pool tank`, or `ext4 on /srv`"""
+        """Describe the content, like `ZFS pool tank` or `ext4 on /srv`."""
         name = f"on {self.mount_point}" if self.mount_point else self.label
         return f"{KINDS.get(self.kind, self.kind)} {name}".strip()
 
@@ -37,21 +37,28 @@ KINDS = {
 
 
 def content(kind: str, label: str) -> Content:
-    """Ceph keeps most OSDs in volume groups of its own."""
+    """Return the content for a blkid type and label, recognizing Ceph OSDs.
+
+    Ceph keeps most OSDs in volume groups of its own.
+    """
     is_osd = kind == CEPH.kind or (kind == LVM and label.startswith("ceph-"))
     return CEPH if is_osd else Content(kind, label)
 
 
 def in_words(contents: Iterable[Content]) -> str:
+    """Describe the contents of a disk, separated by commas."""
     return ", ".join(map(str, contents))
 
 
 def may_have_zfs(contents: Iterable[Content] | None) -> bool:
-    """None: they are unknown."""
-    return contents is None or any(one.kind in (ZFS, LUKS, "unknown") for one in contents)
+    """Whether a disk may hold a ZFS pool: it has ZFS, encrypted or unknown data, or `contents` is None."""
+    return contents is None or any(item.kind in (ZFS, LUKS, "unknown") for item in contents)
 
 
 def installer_pools(contents: Iterable[Content] | None) -> set[str]:
-    """The names that the installer has given to a volume group or pool, also if it has renamed that later."""
-    names = {one.label.partition("-OLD-")[0] for one in contents or () if one.kind in (ZFS, LVM)}
+    """Return which of the installer's names `pve` and `rpool` a volume group or pool here has.
+
+    One that the installer has renamed later counts too.
+    """
+    names = {item.label.partition("-OLD-")[0] for item in contents or () if item.kind in (ZFS, LVM)}
     return names & {"pve", "rpool"}

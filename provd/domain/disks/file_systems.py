@@ -10,15 +10,21 @@ _OF_THE_HYPERVISOR = re.compile(r"virtiofs|9p")
 
 
 def is_on_network(kind: str) -> bool:
-    """Whether it outlives the physical machine, which the share of a hypervisor does not."""
+    """Whether this type of file system keeps its data on the network, and outlives the physical machine.
+
+    The share of a hypervisor does not.
+    """
     return bool(_DISTRIBUTED.fullmatch(kind) or _OF_A_SERVER.fullmatch(kind))
 
 
 def is_shared(kind: str) -> bool:
-    """Whether other nodes can have the same files."""
+    """Whether other nodes can have the same files on this type of file system."""
     return is_on_network(kind) or bool(_OF_THE_HYPERVISOR.fullmatch(kind))
 
 
 def is_shared_without_server(kind: str) -> bool:
-    """The server of another shared file system may run on the node itself."""
+    """Whether this type of file system is shared, and depends on no single server as NFS or SMB do.
+
+    Such a server may run on the node itself.
+    """
     return is_shared(kind) and not _OF_A_SERVER.fullmatch(kind)

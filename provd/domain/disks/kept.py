@@ -40,7 +40,7 @@ class NewSystem:
     def of(
         cls, plan: InstallPlan, bios: bool | None, erased: Sequence[Disk], known: Sequence[Disk]
     ) -> "NewSystem":
-        """`erased` are some of the `known` disks."""
+        """Describe the system that the plan installs. `erased` are some of the `known` disks."""
         group = content(LVM, plan.product)
         volume = {"ext4": group, "xfs": group, "zfs": _POOL}.get(plan.filesystem, NOTHING)
         system = {disk for disk in known if disk.system}
@@ -50,11 +50,12 @@ class NewSystem:
         return cls(volume=volume, bios=bios, same_disks=same_disks)
 
     def obstacles(self, erased: Sequence[Disk], kept: Sequence[Disk]) -> list[Obstacle]:
+        """Return the kept disks beside which the new system may not boot, each with the reason."""
         reasons = ((disk, self._clash(disk, erased, kept) or self._boot_order(disk)) for disk in kept)
         return [Obstacle(disk, reason) for disk, reason in reasons if reason]
 
     def changes(self, erased: Sequence[Disk], kept: Sequence[Disk]) -> Iterator[str]:
-        """Sentences about kept disks that the operator should know, although the new system can boot."""
+        """Yield warnings about kept disks that do not stop the boot: a renamed volume, or an old system."""
         for disk in kept:
             if self._clash(disk, erased, kept):
                 continue
@@ -70,12 +71,17 @@ class NewSystem:
                 yield f"The old system stays on {disk.described}, and the firmware may boot it instead.{bios}"
 
     def _has_volume(self, disk: Disk) -> bool:
+        """Whether the disk holds a pool or volume group with the name that the new system uses."""
         return self.volume in (disk.contents or ())
 
     def _clash(self, disk: Disk, erased: Sequence[Disk], kept: Sequence[Disk]) -> str:
-        """The installer renames what has the name of its volume, but only if that is still complete."""
+        """Return why an old pool or volume group on this kept disk breaks the installation. Empty: it does
+        not.
+
+        The installer renames what has the name of its volume, but only if that is still complete.
+        """
         if self.volume == _POOL:
-            left = [member for one in kept for member in _pool_members(one)]
+            left = [member for kept_disk in kept for member in _pool_members(kept_disk)]
             if stuck := [member for member in _pool_members(disk) if not member.is_importable(left)]:
                 holds = "holds" if any(member.pool for member in stuck) else "may hold"
                 return (
@@ -90,6 +96,9 @@ class NewSystem:
         return ""
 
     def _boot_order(self, disk: Disk) -> str:
+        """Return a warning if the BIOS may boot an old system on this disk instead of the new one, or else
+        "".
+        """
         if not self.bios or self.same_disks or not _has_old_system(disk):
             return ""
         return (
@@ -99,12 +108,17 @@ class NewSystem:
 
 
 def _pool_members(disk: Disk) -> list[PoolMember]:
-    """Without labels, a system disk that has no volume group may belong to a pool too."""
+    """Return the disk's members of a ZFS pool `rpool`, without detached ones.
+
+    Without labels, a disk that may belong to such a pool gets one unknown member. That includes a system disk
+    that has no volume group.
+    """
     held = disk.contents or ()
-    suspected = _POOL in held or (disk.system and not any(one.kind == LVM for one in held))
-    return [one for one in disk.root_pool or [PoolMember()] * suspected if not one.detached]
+    suspected = _POOL in held or (disk.system and not any(item.kind == LVM for item in held))
+    return [member for member in disk.root_pool or [PoolMember()] * suspected if not member.detached]
 
 
 def _has_old_system(disk: Disk) -> bool:
-    former = (Content(one.kind, _RENAMED.sub("", one.label)) for one in disk.contents or ())
+    """Whether the disk is a system disk, or has a pool or volume group of the installer, even if renamed."""
+    former = (Content(item.kind, _RENAMED.sub("", item.label)) for item in disk.contents or ())
     return disk.system or not _SYSTEM_VOLUMES.isdisjoint(former)

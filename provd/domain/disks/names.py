@@ -30,7 +30,10 @@ class Form(Enum):
 
 
 def parse_disk(text: str) -> str:
-    """The canonical name of a whole disk. Raises `Invalid`."""
+    """Return the canonical form of a disk's path, link, serial number or rule.
+
+    Raises `Invalid` for anything that names no whole disk.
+    """
     name = text.strip()
     if rule := _RULE.fullmatch(name.lower()):
         return f"{rule[1]} {rule[2] or 'disk'}"
@@ -56,7 +59,7 @@ def parse_disk(text: str) -> str:
 
 
 def form_of(name: str) -> Form:
-    """`name` is canonical."""
+    """Return whether a canonical disk name is a kernel name, a link, a serial number or a rule."""
     if name.startswith("/"):
         return Form.LINK if name.startswith(BY_ID) else Form.KERNEL
     return Form.RULE if _RULE.fullmatch(name) else Form.SERIAL
@@ -68,7 +71,10 @@ def is_card(name: str) -> bool:
 
 
 def family(device: str) -> str:
-    """`sd` for /dev/sda. Disks of one family can get each other's names. Empty: it is no kernel name."""
+    """Return the prefix of a kernel name, like `sd` for /dev/sda. Empty: it is no kernel name.
+
+    Disks of one family can get each other's names.
+    """
     found = re.fullmatch(f"/dev/(?:{_KERNEL})", device)
     return found[1] or found[2] or found[3] if found else ""
 

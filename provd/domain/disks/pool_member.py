@@ -16,7 +16,7 @@ _DETACHED = re.compile(r"([0-9a-f]*,){5}0{16},")
 
 @frozen
 class PoolMember:
-    """The defaults stand for a label that could not be read."""
+    """The ZFS label of one device. The defaults stand for a label that could not be read."""
 
     pool: str = ""
     vdev: str = ""
@@ -30,7 +30,10 @@ class PoolMember:
 
     @classmethod
     def parse(cls, text: str) -> "PoolMember":
-        """Reads a line of `pool_member` in provd/baremetal/live_system/guest/zfs-label.sh."""
+        """Parse a line of `pool_member` in provd/baremetal/live_system/guest/zfs-label.sh.
+
+        A malformed line gives the defaults.
+        """
         if _DETACHED.fullmatch(text):
             return cls(detached=True)
         if (found := _LABEL.fullmatch(text)) is None:
@@ -39,7 +42,7 @@ class PoolMember:
         return cls(found[1], found[2], vdevs, devices - parity if parity else 1)
 
     def is_importable(self, among: Iterable["PoolMember"]) -> bool:
-        """Whether these devices are enough for its pool."""
-        members = Counter(one for one in among if one.pool == self.pool)
-        complete = {one.vdev for one, count in members.items() if count >= one.needed}
+        """Whether the devices in `among` are enough to import this device's pool."""
+        members = Counter(member for member in among if member.pool == self.pool)
+        complete = {member.vdev for member, count in members.items() if count >= member.needed}
         return bool(self.pool) and len(complete) == self.vdevs

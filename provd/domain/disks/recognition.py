@@ -11,25 +11,29 @@ _PLACEHOLDER = re.compile(r"0*|f+|0?1234567(8(90?(a|ab|abc|abcd|abcde|abcdef)?)?
 
 
 def _plain(text: str) -> str:
-    """One spelling of a serial number or WWN. It is empty for a placeholder."""
+    """Normalize a serial number or WWN for comparison. The result is empty for a placeholder."""
     plain = re.sub(r"[^0-9a-z]", "", re.sub(r"^(0x|naa\.|eui\.)", "", text.lower()))
     return "" if _PLACEHOLDER.fullmatch(plain) else plain
 
 
 def _serial(disk: Disk) -> str:
+    """Return the disk's normalized serial number. Empty: it has none."""
     return _plain(disk.serial_number)
 
 
 def _wwn(disk: Disk) -> str:
+    """Return the disk's normalized WWN. Empty: it has none."""
     return _plain(disk.wwn_id or disk.wwn)
 
 
 def _identifiers(disk: Disk) -> set[str]:
+    """Return the disk's normalized serial numbers and WWN."""
     return {_serial(disk), _wwn(disk), _plain(disk.other_serial)} - {""}
 
 
 def _own_identifiers(disk: Disk, among: Sequence[Disk]) -> set[str]:
-    return {one for one in _identifiers(disk) if sum(one in _identifiers(other) for other in among) <= 1}
+    """Return the serial numbers and WWN of the disk that no other disk in `among` has."""
+    return {name for name in _identifiers(disk) if sum(name in _identifiers(other) for other in among) <= 1}
 
 
 def is_unique(identifier: str, disk: Disk, among: Sequence[Disk]) -> bool:
@@ -38,7 +42,7 @@ def is_unique(identifier: str, disk: Disk, among: Sequence[Disk]) -> bool:
 
 
 def stable_name(disk: Disk, among: Sequence[Disk]) -> str:
-    """A name that means this disk in every boot. It is empty if the disk has none."""
+    """Return a serial number or WWN that means only this disk, in every boot. Empty: it has none."""
     for identifier in (disk.serial_number, disk.wwn_id or disk.wwn):
         for spelling in (identifier, _plain(identifier).upper()):
             if is_unique(spelling, disk, among) and _is_serial(spelling):
@@ -47,36 +51,40 @@ def stable_name(disk: Disk, among: Sequence[Disk]) -> str:
 
 
 def _is_serial(text: str) -> bool:
+    """Whether a plan would read this text as a serial number, and not as a path, link or rule."""
     try:
         return form_of(parse_disk(text)) is Form.SERIAL
     except Invalid:
         return False
 
 
-def differ(one: Disk, other: Disk) -> bool:
+def differ(disk: Disk, other: Disk) -> bool:
     """Whether two reports are certainly about different disks."""
-    if one.size and other.size and one.size != other.size:
+    if disk.size and other.size and disk.size != other.size:
         return True
     # Kernels choose between several kinds of WWN for an NVMe drive. These have different lengths.
-    if len(_wwn(one)) == len(_wwn(other)) and _wwn(one) != _wwn(other):
+    if len(_wwn(disk)) == len(_wwn(other)) and _wwn(disk) != _wwn(other):
         return True
-    repeated = _serial(one) in _identifiers(other) or _serial(other) in _identifiers(one)
-    return bool(_serial(one) and _serial(other)) and not repeated
+    repeated = _serial(disk) in _identifiers(other) or _serial(other) in _identifiers(disk)
+    return bool(_serial(disk) and _serial(other)) and not repeated
 
 
 def find_again(disk: Disk, before: Sequence[Disk], now: Sequence[Disk], *, same_boot: bool) -> Disk | None:
-    """The disk in the list `now` that was `disk` in the list `before`. None: it is missing, or unclear."""
+    """Return the disk in the list `now` that was `disk` in the list `before`. None: missing, or unclear."""
     own = _own_identifiers(disk, before)
-    found = [one for one in now if own & _own_identifiers(one, now) and not differ(disk, one)]
+    found = [later for later in now if own & _own_identifiers(later, now) and not differ(disk, later)]
     if not found and len(before) == len(now) == 1 and not own and not _identifiers(now[0]):
-        found = [one for one in now if one.device == disk.device and not differ(disk, one)]
-    if not found and same_boot and {one.device for one in before} == {one.device for one in now}:
-        found = [one for one in now if one.device == disk.device and _may_be(disk, one)]
+        found = [later for later in now if later.device == disk.device and not differ(disk, later)]
+    if not found and same_boot and {earlier.device for earlier in before} == {later.device for later in now}:
+        found = [later for later in now if later.device == disk.device and _may_be(disk, later)]
     return found[0] if len(found) == 1 else None
 
 
 def _may_be(disk: Disk, later: Disk) -> bool:
-    """The kernel has the serial number of a USB enclosure, while udev asks the drive in it."""
+    """Whether two reports may be about the same disk, allowing for another serial number on USB.
+
+    The kernel has the serial number of a USB enclosure, while udev asks the drive in it.
+    """
     return not differ(disk, later) or (disk.usb and later.usb and not disk.links and bool(later.links))
 
 
@@ -92,7 +100,10 @@ def is_called(disk: Disk, name: str) -> bool:
 
 
 def _fits_link(disk: Disk, link: str) -> bool:
-    """Without udev, a link is recognized by the serial number or WWN at its end."""
+    """Whether a name in /dev/disk/by-id ends in the disk's serial number or WWN.
+
+    This recognizes a link without udev.
+    """
     bus, _, rest = link.partition("-")
     if rest == disk.serial_id:
         return True

@@ -22,13 +22,16 @@ class UnusableDisk(UnclearDisk):
 
 
 def check_usable(names: Iterable[str]) -> None:
-    """Raises `UnusableDisk`. The installers 8.4 to 9.2 do not know the names of such partitions."""
+    """Raise `UnusableDisk` if one of the names is an eMMC or SD card.
+
+    The installers 8.4 to 9.2 do not know the names of such partitions.
+    """
     if card := next(filter(is_card, names), None):
         raise UnusableDisk(f"the installer cannot install on {card}, which is an eMMC or SD card")
 
 
 def resolve(names: Sequence[str], disks: Sequence[Disk]) -> tuple[Disk, ...]:
-    """One disk for each name. Raises `UnclearDisk`."""
+    """Return one disk for each serial number, link, kernel name or rule in `names`. Raises `UnclearDisk`."""
     by_form = {form: [name for name in names if form_of(name) is form] for form in Form}
     found = [_only(name, disks) for name in (*by_form[Form.SERIAL], *by_form[Form.LINK])]
     for kind in dict.fromkeys(map(family, by_form[Form.KERNEL])):
@@ -44,7 +47,7 @@ def resolve(names: Sequence[str], disks: Sequence[Disk]) -> tuple[Disk, ...]:
 
 
 def chosen_by_chance(names: Sequence[str], chosen: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
-    """The chosen disks that may have data, and that another boot could have kept under another name.
+    """Return the disks chosen by kernel name that may have data, and could have another name in another boot.
 
     A USB drive always counts, because it may only be plugged in for a while.
     """
@@ -59,7 +62,10 @@ def chosen_by_chance(names: Sequence[str], chosen: Sequence[Disk], disks: Sequen
 
 
 def _only(name: str, disks: Sequence[Disk]) -> Disk:
-    found = [disk for disk in disks if name in disk.links] or [one for one in disks if is_called(one, name)]
+    """Return the one disk with this name. Raises `MissingDisk` for none, and `UnclearDisk` for several."""
+    found = [disk for disk in disks if name in disk.links] or [
+        disk for disk in disks if is_called(disk, name)
+    ]
     if not found:
         raise MissingDisk(f"the machine has no disk {name}")
     if len(found) > 1:
@@ -68,14 +74,21 @@ def _only(name: str, disks: Sequence[Disk]) -> Disk:
 
 
 def _by_kernel_names(names: Sequence[str], system: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
-    """They mean the disks of the installed system, if those can have these names in another boot."""
+    """Return the disks that these kernel names mean. Raises `UnclearDisk`.
+
+    They mean the disks of the installed system, if those can have these names in another boot.
+    """
     if len(system) == len(names) and {disk.device for disk in disks} >= set(names):
         return list(system)
     return [_only(name, disks) for name in names]
 
 
 def _system_disks(count: int, internal: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
-    """A machine whose system is on a USB drive keeps its internal disks."""
+    """Return the disks of the installed system or, without one, all internal disks.
+
+    Raises `UnclearDisk` unless there are exactly `count`, and none is a USB drive. So a machine whose system
+    is on a USB drive keeps its internal disks.
+    """
     found = [disk for disk in disks if disk.system] or list(internal)
     if len(found) < count:
         raise MissingDisk(f"the machine has too few disks for the rule “{SYSTEM_DISK}”")
@@ -87,7 +100,11 @@ def _system_disks(count: int, internal: Sequence[Disk], disks: Sequence[Disk]) -
 
 
 def _by_rule(rule: str, count: int, disks: Sequence[Disk]) -> list[Disk]:
-    """A rule that a plan has twice means the first two disks in its order. It never selects a USB drive."""
+    """Return the first `count` disks by a rule like `smallest nvme`. Raises `UnclearDisk` for a tie or too
+    few.
+
+    `count` is how often the plan has the rule. A rule never selects a USB drive.
+    """
     order, kind = rule.split()
     internal = [disk for disk in disks if not disk.usb and (kind != "nvme" or family(disk.device) == kind)]
     if rule == SYSTEM_DISK:

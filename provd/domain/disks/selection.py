@@ -33,19 +33,26 @@ class DiskList:
     """Identifies that boot. It is empty for a list from before the rebuild."""
 
     def key(self, disk: Disk) -> str:
-        """How an operator selects the disk. Without a stable name, the key is only valid in this boot."""
+        """Return the name by which an operator selects the disk.
+
+        Without a stable name, it only fits this boot.
+        """
         return stable_name(disk, self.disks) or f"{disk.device}@{self.boot}"
 
     def find(self, disk: Disk, earlier: "DiskList") -> Disk | None:
+        """Return this list's entry for a disk of the list `earlier`. None: it is missing, or unclear."""
         same_boot = bool(self.boot) and self.boot == earlier.boot
         return find_again(disk, earlier.disks, self.disks, same_boot=same_boot)
 
     def find_all(self, disks: Sequence[Disk], earlier: "DiskList") -> tuple[Disk, ...]:
-        """Without those that are missing."""
+        """Return this list's entries for disks of the list `earlier`, without those that are missing."""
         return tuple(filter(None, (self.find(disk, earlier) for disk in disks)))
 
     def completed_by(self, earlier: "DiskList") -> "DiskList":
-        """The installer reports neither sizes nor what is in partitions."""
+        """Return this list with each disk's size, kind and contents taken from the list `earlier`.
+
+        The installer reports neither sizes nor what is in partitions.
+        """
         known = {self.find(disk, earlier): disk for disk in earlier.disks}
         disks = (
             evolve(
@@ -63,7 +70,10 @@ class DiskSelection:
     names: tuple[str, ...]
     """The disks as the plan named them when the rebuild started."""
     chosen: tuple[Disk, ...] = ()
-    """Only an operator changes them. Empty: the names are resolved when the machine reports its disks."""
+    """The disks to erase. Only an operator changes them.
+
+    Empty: the names are resolved when the machine reports its disks.
+    """
     chosen_from: DiskList = DiskList()
     expects_list: bool = False
     """The checks have promised that provd sees the disks before the installer gets its answer file."""
@@ -86,15 +96,15 @@ class DiskSelection:
     asked: bool = False
     """provd has asked an operator at least once."""
     network_entries: tuple[int, ...] = ()
-    """The UEFI entries for network boot that come before the disks, until the installer changes that."""
+    """The UEFI entries for PXE boot that come before the disks, until the installer changes that."""
     by_operator: bool = False
     """An operator has selected `chosen` from the list of the machine."""
     unlisted: bool = False
     """The installer has requested its answer file in this boot, but its list has not arrived."""
     system: NewSystem = Factory(NewSystem)
-    """What the kept disks must get along with. It is set when the live system reports."""
+    """The new system, with which the kept disks must not conflict. It is set when the live system reports."""
     erase_too: tuple[Disk, ...] = ()
-    """Obstacles in `chosen_from` that an operator has given up, until they are reported as blank."""
+    """Obstacles in `chosen_from` that an operator has discarded, until they are reported as blank."""
     keep: tuple[Disk, ...] = ()
     """Obstacles in `chosen_from` that an operator has accepted."""
 
@@ -102,7 +112,10 @@ class DiskSelection:
     def shown(
         cls, names: Sequence[str], known: Sequence[Disk] | None, *, expects_list: bool = False
     ) -> "DiskSelection":
-        """With the disks that `names` mean among those that are known before the rebuild."""
+        """Create a selection with the disks that `names` mean among those known before the rebuild.
+
+        If that is unclear, no disk is chosen yet.
+        """
         selection = cls(names=tuple(names), expects_list=expects_list)
         with suppress(UnclearDisk):
             disks = tuple(known or ())
@@ -110,7 +123,7 @@ class DiskSelection:
         return selection
 
     def targets(self, found: DiskList) -> tuple[Disk, ...]:
-        """The disks to erase, as `found` has them. Raises `UnclearDisk`."""
+        """Return the disks to erase, as the list `found` has them. Raises `UnclearDisk`."""
         if not self.chosen:
             return self._resolve(found)
         chosen = tuple(self._find(disk, found) for disk in self.chosen)
@@ -125,7 +138,10 @@ class DiskSelection:
         return is_relative and not self.by_operator and not all(disk.system for disk in self.chosen)
 
     def _check_complete(self, chosen: Sequence[Disk], found: DiskList) -> None:
-        """The live system has fewer drivers than the installer, so it can miss a disk."""
+        """Raise `UnclearDisk` if disks that provd had not seen could change the choice.
+
+        The live system has fewer drivers than the installer, so it can miss a disk.
+        """
         if self.unlisted and (used := next((disk for disk in chosen if not disk.blank), None)):
             raise UnclearDisk(
                 f"{used.described} {_data(used)}, and the installer has not said whether there are more disks"
@@ -139,6 +155,10 @@ class DiskSelection:
             raise UnclearDisk(f"provd had not seen {', '.join(more)} when it chose to erase {erased}")
 
     def _resolve(self, found: DiskList) -> tuple[Disk, ...]:
+        """Return the disks that the plan's names mean in `found`.
+
+        Raises `UnclearDisk` if they are ambiguous, or could erase data that an operator has to decide about.
+        """
         if self.only_blank:
             return self._resolve_blank(found.disks)
         chosen = resolve(self.names, found.disks)
@@ -155,28 +175,38 @@ class DiskSelection:
         return chosen
 
     def _resolve_blank(self, disks: Sequence[Disk]) -> tuple[Disk, ...]:
+        """Return the named disks if they are blank and safe to erase, or raise `UnclearDisk`.
+
+        With `takes_blank`, other blank disks take their place if their number and sizes fit.
+        """
         try:
             chosen = resolve(self.names, disks)
-            problem = next((f"{one.described} {why}" for one in chosen if (why := self._why_kept(one))), "")
+            problem = next(
+                (f"{disk.described} {why}" for disk in chosen if (why := self._why_kept(disk))), ""
+            )
         except UnclearDisk as exc:
             chosen, problem = (), str(exc)
         if not problem:
             return chosen
         if not self.takes_blank:
             raise UnclearDisk(problem)
-        free = tuple(one for one in disks if one.size and not is_card(one.device) and not self._why_kept(one))
+        free = tuple(
+            disk for disk in disks if disk.size and not is_card(disk.device) and not self._why_kept(disk)
+        )
         if len(free) != len(self.names):
             count = f"the system needs {len(self.names)} of the blank disks, and provd may take {len(free)}"
             raise UnclearDisk(f"{problem}; {count}" if chosen else count)
         # The installer refuses a mirror whose disks differ by more than a tenth.
-        if min(one.size for one in free) < 0.9 * max(one.size for one in free):
+        if min(disk.size for disk in free) < 0.9 * max(disk.size for disk in free):
             raise UnclearDisk("the blank disks differ in size")
         return free
 
     def _is_spared(self, disk: Disk) -> bool:
+        """Whether the dead node may have had data on this disk, even if it looks blank."""
         return self.spared is None or _is_among(disk, self.spared)
 
     def _why_kept(self, disk: Disk) -> str:
+        """Return why provd does not erase this disk without asking, like `is a USB drive`. Empty: it may."""
         if not disk.blank:
             return _data(disk)
         if self._is_spared(disk):
@@ -196,6 +226,7 @@ class DiskSelection:
         return names if all(names) else ()
 
     def _find(self, disk: Disk, found: DiskList) -> Disk:
+        """Return the entry in `found` for a chosen disk. Raises `UnclearDisk` if it cannot be recognized."""
         if (same := found.find(disk, self.chosen_from)) is not None:
             return same
         if stable_name(disk, self.chosen_from.disks):
@@ -212,13 +243,17 @@ class DiskSelection:
         if not (obstacles := self.obstacles):
             return ""
         erased = "; ".join(disk.detailed for disk in (*chosen, *self.pending))
-        too = "; ".join(one.disk.detailed for one in obstacles)
-        reasons = ". ".join(one.reason for one in obstacles)
+        too = "; ".join(obstacle.disk.detailed for obstacle in obstacles)
+        reasons = ". ".join(obstacle.reason for obstacle in obstacles)
         return f"{reasons}. The installation will erase {erased}. Decide whether to also erase {too}"
 
     @property
     def obstacles(self) -> list[Obstacle]:
-        """Those that an operator has not decided about. There are none while the system disks are unclear."""
+        """The kept disks that may stop the new system from booting, and that an operator has not decided
+        about.
+
+        There are none while the system disks are unclear.
+        """
         if self.seen is None:
             return []
         try:
@@ -227,7 +262,7 @@ class DiskSelection:
             return []
         accepted = self.seen.find_all(self.keep, self.chosen_from)
         kept = [disk for disk in self.seen.disks if disk not in erased]
-        return [one for one in self.system.obstacles(erased, kept) if one.disk not in accepted]
+        return [obstacle for obstacle in self.system.obstacles(erased, kept) if obstacle.disk not in accepted]
 
     @property
     def pending(self) -> tuple[Disk, ...]:
@@ -236,16 +271,24 @@ class DiskSelection:
 
     def needs_installer(self, found: DiskList) -> bool:
         """Whether an operator has selected a disk that only the installer lists, and `found` lacks."""
-        missing = any(one.contents is None and not found.find(one, self.chosen_from) for one in self.chosen)
+        missing = any(
+            disk.contents is None and not found.find(disk, self.chosen_from) for disk in self.chosen
+        )
         return self.by_operator and missing and not self.question and not self.erase_too
 
     @property
     def needs_restart(self) -> bool:
-        """Whether the installer runs. It does not wait long for an operator."""
+        """Whether the machine has to reboot after an operator's answer, because the installer already runs.
+
+        The installer does not wait long for an operator.
+        """
         return self.installer_disks is not None or self.unlisted
 
     @property
     def latest(self) -> DiskList:
+        """The machine's last list of disks in this rebuild, or else the list from which the disks were
+        chosen.
+        """
         return self.seen or self.chosen_from
 
     @property
@@ -256,14 +299,24 @@ class DiskSelection:
         return () if self.question else self.targets(self.seen)
 
     def after_list(self, found: DiskList) -> "DiskSelection":
-        left = (one for one in self.erase_too if (now := found.find(one, self.chosen_from)) and not now.blank)
+        """Return the selection after the machine has reported its disks.
+
+        If they are clear and none were chosen, they are chosen now. An open question sets `asked`.
+        """
+        left = (
+            disk for disk in self.erase_too if (now := found.find(disk, self.chosen_from)) and not now.blank
+        )
         after = evolve(self, seen=found, current=True, erase_too=tuple(left))
         if after.question:
             return evolve(after, asked=True)
         return after if self.chosen else evolve(after, chosen=after.erased, chosen_from=found)
 
     def after_answer_request(self, new_boot: str) -> "DiskSelection":
-        """Use the installer's list. `new_boot` names this boot if the live system has not done so."""
+        """Return the selection after the installer has requested its answer file, using the installer's disk
+        list.
+
+        `new_boot` names this boot if the live system has not done so.
+        """
         if self.installer_disks is None:
             return evolve(self, unlisted=True).after_list(self.latest) if self.current else self
         if self.unlisted:
@@ -273,12 +326,16 @@ class DiskSelection:
         return self.after_list(DiskList(self.installer_disks, new_boot))
 
     def after_restart(self) -> "DiskSelection":
+        """Return the selection after the machine has rebooted, which makes its disk lists outdated."""
         return evolve(self, current=False, installer_disks=None, unlisted=False)
 
     def decided(
         self, keys: Sequence[str], erase_too: Sequence[str] = (), keep: Sequence[str] = ()
     ) -> "DiskSelection":
-        """After an operator's answer. Raises `Conflict` and `Invalid`."""
+        """Return the selection after an operator has chosen the system disks, and obstacles to erase or keep.
+
+        Raises `Conflict` if no question is open, and `Invalid` for a bad choice.
+        """
         if not self.question:
             raise Conflict("the rebuild does not wait for a selection of disks")
         by_key = {self.latest.key(disk): disk for disk in self.latest.disks}
@@ -313,25 +370,38 @@ class DiskSelection:
         return after._with_obstacles_decided(erase_too, keep)
 
     def added_to(self, before: "DiskSelection") -> list[Disk]:
-        """The disks that an operator's answer has added to those that are erased."""
+        """Return the disks that this selection erases, and that `before` did not."""
         earlier = self.latest.find_all((*before.chosen, *before.erase_too), before.chosen_from)
-        return [one for one in (*self.chosen, *self.erase_too) if one not in earlier]
+        return [disk for disk in (*self.chosen, *self.erase_too) if disk not in earlier]
 
     def with_old_data(self, disks: Sequence[Disk]) -> list[Disk]:
-        """Those on which the node may have had volumes. A replacement can bring a used disk along."""
+        """Return the disks on which the old node may have had volumes.
+
+        A replacement can bring a used disk along.
+        """
         return [
-            one for one in disks if not one.blank and (not self.spared or one.usb or self._is_spared(one))
+            disk
+            for disk in disks
+            if not disk.blank and (not self.spared or disk.usb or self._is_spared(disk))
         ]
 
     @property
     def erased_unused(self) -> list[Disk]:
-        """The disks that it erases, without those on which the node may have had volumes."""
+        """The disks that the rebuild erases, without those on which the node may have had volumes."""
         return [disk for disk in self.erased if not self.with_old_data([disk])]
 
     def _with_obstacles_decided(self, erase_too: Sequence[str], keep: Sequence[str]) -> "DiskSelection":
-        undecided = {self.latest.key(one.disk): one.disk for one in self.obstacles}
+        """Return the selection with the obstacle disks that have these keys marked to be erased or kept.
+
+        Raises `Invalid` for a key that is no open obstacle, or is named twice.
+        """
+        undecided = {self.latest.key(obstacle.disk): obstacle.disk for obstacle in self.obstacles}
 
         def take(keys: Sequence[str], field: str) -> Iterator[Disk]:
+            """Yield the obstacle disk for each key, and remove it from the undecided ones.
+
+            Raises `Invalid`.
+            """
             for key in keys:
                 if key not in undecided:
                     raise Invalid(f"provd has not asked about {key[:80]!r}, or it is named twice", field)
@@ -344,7 +414,7 @@ class DiskSelection:
         )
 
     def installed(self, reported: tuple[Disk, ...]) -> DiskList:
-        """The disks in the installer's report, with what is known about them."""
+        """Return the disks in the installer's final report, completed with what is known about them."""
         return DiskList(reported, self.latest.boot if self.current else "").completed_by(self.latest)
 
     def is_confirmed_by(self, reported: tuple[Disk, ...]) -> bool:
@@ -360,8 +430,10 @@ class DiskSelection:
 
 
 def _is_among(disk: Disk, names: Sequence[str]) -> bool:
+    """Whether one of the kernel names, links or serial numbers fits the disk."""
     return any(is_called(disk, name) for name in names)
 
 
 def _data(disk: Disk) -> str:
+    """Return a clause about the disk's data: `holds ZFS pool tank`, or `may hold data`."""
     return f"holds {in_words(disk.contents)}" if disk.contents else "may hold data"

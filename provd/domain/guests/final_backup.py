@@ -1,4 +1,4 @@
-"""Guests that sit out the installation of their node: they are off, and come back from a final backup.
+"""Guests that are off during the installation of their node, and come back from a final backup.
 
 These records are stored as JSON, so a new field needs a default.
 """
@@ -20,16 +20,16 @@ class BackedUpGuest:
     kind: str
     name: str = ""
     uses: tuple[str, ...] = ()
-    """`GuestConfig.belongings`, as the checks have judged them."""
+    """What it uses (`GuestConfig.belongings`), as the checks have judged it."""
     erased: tuple[str, ...] = ()
     """The keys of the volumes that its backup must have. Empty: it needs none."""
     serves: tuple[Server, ...] = ()
     since: str = ""
     """The `run_name` of the operation that has first shut it down."""
     ran: bool = False
-    """provd has shut it down."""
+    """Whether it was running, and provd has shut it down."""
     backup: str = ""
-    """The volume ID, once provd has verified it."""
+    """The volume ID of its backup, once provd has verified it."""
     backed_up_in: str = ""
     """The `run_name` of the operation that has made that backup."""
     last_start: str = ""
@@ -41,19 +41,26 @@ class BackedUpGuest:
 
     @property
     def program(self) -> str:
+        """The program that manages the guest: `qm` or `pct`."""
         return program_of(self.kind)
 
     @property
     def order(self) -> GuestOrder | None:
-        """What brings it back. A restore leaves a guest alone that still has its disks."""
+        """The order that brings the guest back: a restore if it has a backup, a start if it ran, or None.
+
+        A restore leaves a guest alone that still has its disks.
+        """
         if self.backup:
             return GuestOrder(vmid=self.vmid, action=GuestAction.RESTORE, backup=self.backup, start=self.ran)
         return GuestOrder(vmid=self.vmid, action=GuestAction.START) if self.ran else None
 
 
 def backups_that_stay(guests: Iterable[BackedUpGuest]) -> str:
-    """For guests that are back. No job prunes a protected backup. Empty: they have none."""
-    kept = ", ".join(one.backup for one in guests if one.backup)
+    """Return a note that lists the guests' final backups, and says how to remove them. Empty: they have none.
+
+    It is for guests that are back. No job prunes a protected backup.
+    """
+    kept = ", ".join(guest.backup for guest in guests if guest.backup)
     return kept and (
         f"These backups stay: {kept}. After your next regular backup, select them under Backup of the "
         "guest in Proxmox VE, and press Change Protection and Remove"
@@ -62,7 +69,7 @@ def backups_that_stay(guests: Iterable[BackedUpGuest]) -> str:
 
 @frozen(kw_only=True)
 class FinalBackupPlan:
-    """The owner's consent, and what the checks have made of it."""
+    """The owner's consent to final backups, and the plan that the checks have made for them."""
 
     storage: str = ""
     """Empty: provd chooses one, or needs none."""
@@ -73,7 +80,10 @@ class FinalBackupPlan:
 
     @classmethod
     def asked(cls, storage: str, *, is_allowed: bool) -> "FinalBackupPlan | None":
-        """From a request. Raises `Invalid`."""
+        """Return the plan for a request, or None if it does not allow final backups.
+
+        Raises `Invalid` if it names a storage without allowing them.
+        """
         if storage and not is_allowed:
             raise Invalid("it needs back_up_guests (--back-up-guests)", "backup_storage")
         return cls(storage=storage) if is_allowed else None

@@ -1,4 +1,4 @@
-"""What remains to be done for the guests of a member that has died."""
+"""What remains to be done for the guests of a node that has died."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -12,7 +12,7 @@ from provd.domain.guests.recovery_options import GuestCondition, GuestRecovery, 
 class GuestAction(StrEnum):
     START = "start"
     REPLICA = "replica"
-    """Move its configuration to the member with its replica, and start it there."""
+    """Move its configuration to the node with its replica, and start it there."""
     RESTORE = "restore"
     RESCUE = "rescue"
     """Bring it up on another node. The plan of a rescue turns this into one of the other actions."""
@@ -40,6 +40,7 @@ class GuestOrder:
 
     @property
     def starts(self) -> bool:
+        """Whether the guest is started: always, except that a restore or a rescue needs `start`."""
         return self.start or not (self.target or self.action is GuestAction.RESTORE)
 
 
@@ -54,7 +55,7 @@ class GuestOrders:
 
 @frozen(kw_only=True)
 class Finding:
-    """What provd has seen at its last look. The empty values mean that there is no such action."""
+    """What provd has seen of a guest at its last check. Empty values mean that there is no such action."""
 
     name: str
     node: str
@@ -66,15 +67,16 @@ class Finding:
     backup: str = ""
     backup_lacks: tuple[str, ...] = ()
     replica: str = ""
-    """The member that has it."""
+    """The node that has its replica."""
     replica_lacks: tuple[str, ...] = ()
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
 
     def accepts(self, action: GuestAction, backup: str = "") -> bool:
-        """Whether an order may ask for it. The owner can have cleared the way for a start since this look.
+        """Whether an order may ask for this action on the guest.
 
-        A `backup` that the order names is checked when the restore begins.
+        A blocked start is accepted, because the owner can have removed the cause since this check. A `backup`
+        that the order names is checked when the restore begins.
         """
         lacks_disks = self.fate in (
             RecoveryOption.BACKUP,
@@ -95,12 +97,13 @@ class GuestTask:
     came_without: tuple[str, ...]
     """The volumes whose data the backup or replica lacked from which provd has brought it back."""
     is_provisional: bool
-    """The member was only offline. If it comes back with the guest's disks, nothing is left to do."""
+    """The node was only offline. If it comes back with the guest's disks, nothing is left to do."""
 
 
-def finding_of(found: GuestRecovery) -> Finding:
-    guest, replica = found.guest, found.replica
-    backup = found.backup if guest.is_node_online else None
+def finding_of(recovery: GuestRecovery) -> Finding:
+    """Summarize a guest's recovery option as the stored finding, with the actions that are possible now."""
+    guest, replica = recovery.guest, recovery.replica
+    backup = recovery.backup if guest.is_node_online else None
     is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
         GuestAction.START: is_in_place and not guest.start_obstacles,
@@ -111,8 +114,8 @@ def finding_of(found: GuestRecovery) -> Finding:
     return Finding(
         name=guest.name,
         node=guest.node,
-        fate=found.fate,
-        message=found.message,
+        fate=recovery.fate,
+        message=recovery.message,
         is_node_online=guest.is_node_online,
         is_template=guest.is_template,
         actions=tuple(action for action in GuestAction if possible[action]),
@@ -125,17 +128,22 @@ def finding_of(found: GuestRecovery) -> Finding:
 
 
 def _may_have_source(guest: GuestCondition) -> bool:
-    """Only the plan of a rescue tells whether a node can take it."""
-    has_disk = guest.is_whole or any(one.is_found and not one.key.startswith("mp") for one in guest.volumes)
+    """Whether a rescue may find data for the guest: a disk, replica or backup, or a server to wait for.
+
+    Only the plan of a rescue tells whether a node can take it.
+    """
+    has_disk = guest.is_whole or any(
+        volume.is_found and not volume.key.startswith("mp") for volume in guest.volumes
+    )
     return not guest.is_unfinished and bool(has_disk or guest.replica or guest.backup or guest.waits_for)
 
 
-def is_open(found: GuestRecovery, task: GuestTask | None) -> bool:
-    """Whether the guest belongs on the list. `task` is its entry, if it has one."""
-    guest = found.guest
+def is_open(recovery: GuestRecovery, task: GuestTask | None) -> bool:
+    """Whether the guest belongs on the list of guests that need attention. `task` is its entry, if any."""
+    guest = recovery.guest
     if guest.runs or (guest.is_whole and guest.is_template):
         return False
     if task is None:
-        return found.fate is not RecoveryOption.MOVED
+        return recovery.fate is not RecoveryOption.MOVED
     is_back = guest.is_whole and guest.is_node_online and not guest.has_moved
     return not (task.is_provisional and is_back)

@@ -28,6 +28,6 @@ class GuestProgress:
     vmid: int
     stage: GuestStage
     node: str = ""
-    """The member on which it is to run. Empty: that is not known yet."""
+    """The node on which it is to run. Empty: that is not known yet."""
     detail: str = ""
     """For people: what it waits for, how far its restore is, or why it has failed."""

@@ -1,7 +1,8 @@
-"""Which guests are servers that the nodes need. No API says so, and `Servers.guests_at` is the one rule.
+"""Infrastructure guests: the routers, DNS servers and other servers that the nodes need.
 
-provd stores what it has seen, and not the result. So the same rule judges the record, what the gate sees
-now, and the static addresses of guests that were never recorded.
+No API says which guests these are, and `Servers.guests_at` is the only rule for it. provd stores what it has
+seen, and not the result. So the same rule applies to the record, to what the last checks before a node leaves
+see, and to the static addresses of guests that were never recorded.
 """
 
 import re
@@ -20,7 +21,7 @@ from provd.domain.text.wording import guest_label
 
 
 class Role(StrEnum):
-    """In the order in which they should start."""
+    """What an infrastructure guest serves as, in the order in which they should start."""
 
     GATEWAY = "gateway"
     NAME_SERVER = "name_server"
@@ -30,6 +31,7 @@ class Role(StrEnum):
 
     @property
     def noun(self) -> str:
+        """The role as people read it, like `storage server`."""
         return {"qdevice": "QDevice", "storage": "storage server"}.get(self, self.replace("_", " "))
 
 
@@ -40,11 +42,14 @@ _TELLING_NAMES = {
     Role.GATEWAY: re.compile(r"(?i)opnsense|pfsense|openwrt|vyos|ipfire|router|firewall|gateway|\bdhcp"),
     Role.NAME_SERVER: re.compile(r"(?i)pi-?hole|adguard|\bdns"),
 }
-"""A router that has its own cards shows their addresses in no configuration, so only its name tells."""
+"""Guest names that suggest a role.
+
+A router that has its own NICs shows their addresses in no configuration, so only its name tells.
+"""
 
 
 class Proof(StrEnum):
-    """The strongest comes first."""
+    """The evidence that a guest provides a service. The strongest comes first."""
 
     OWNER = "owner"
     MAC = "mac"
@@ -70,28 +75,32 @@ class Service:
     """The node that has seen it. Empty: provd itself, or the configuration of the cluster."""
     resolved: frozenset[str] = frozenset()
     macs: frozenset[str] = frozenset()
-    """Only known within a subnet of the node."""
+    """Its MAC addresses, which are only known within a subnet of the node."""
     via: str = ""
     """The first router on the way there."""
     needs_dns: bool = False
 
     @property
     def addresses(self) -> frozenset[str]:
+        """Its IP addresses: the resolved ones, and `host` if that is an address."""
         return (self.resolved | {literal(self.host)}) - {""}
 
     @property
     def names(self) -> frozenset[str]:
+        """Its IP addresses, and its configured host in lower case."""
         return (self.addresses | {self.host.lower()}) - {""}
 
     @property
     def label(self) -> str:
-        """The first part of its name."""
+        """The first DNS label of its host name. Empty if the host is an IP address."""
         return "" if literal(self.host) else self.host.lower().partition(".")[0]
 
     def is_machine(self, name: str, addresses: Collection[str]) -> bool:
+        """Whether the service is on the machine with this short name, or with one of these addresses."""
         return not self.names.isdisjoint(addresses) or self.label == name.lower()
 
     def has_path(self, path: str) -> bool:
+        """Whether `path` is the service's mount point, or below it."""
         return bool(self.path) and PurePosixPath(path).is_relative_to(self.path)
 
 
@@ -103,7 +112,7 @@ class Candidate:
     name: str = ""
     configured: frozenset[str] = frozenset()
     reported: frozenset[str] = frozenset()
-    """By its running system."""
+    """The addresses that its running system reports."""
     is_off: bool = False
     backups_on: frozenset[str] = frozenset()
     """The storages that have a backup of it. They are only read for servers."""
@@ -113,6 +122,10 @@ class Candidate:
         return guest_label(self.vmid, self.name)
 
     def proof_for(self, service: Service) -> Proof | None:
+        """Return the evidence that this guest provides the service: MAC, IP address or name.
+
+        None: there is none.
+        """
         if service.macs & (self.configured | self.reported):
             return Proof.MAC
         if service.macs:
@@ -125,6 +138,8 @@ class Candidate:
 
 @frozen(kw_only=True)
 class Correction:
+    """The owner's statement that a guest has a role or, with `is_denied`, does not have it."""
+
     vmid: int
     role: Role
     is_denied: bool = False
@@ -134,7 +149,7 @@ class Correction:
 
 @frozen(kw_only=True)
 class Server:
-    """One role of a guest."""
+    """One role of an infrastructure guest."""
 
     role: Role
     vmid: int
@@ -152,11 +167,12 @@ class Server:
 
     @property
     def can_be_asked(self) -> bool:
+        """Whether provd has an address, storage or mount point through which to probe the server."""
         return bool(self.address or self.storage or self.path)
 
     @property
     def job(self) -> str:
-        """`the backup server of pbs`"""
+        """The role and what it serves, like `the backup server of pbs`."""
         served = self.storage or self.path
         return f"the {self.role.noun}" + (f" of {served}" if served else "")
 
@@ -166,6 +182,8 @@ class Server:
 
 @frozen(kw_only=True, slots=False)
 class Servers:
+    """The record of services, guests and corrections from which the infrastructure guests follow."""
+
     services: tuple[Service, ...] = ()
     candidates: Mapping[int, Candidate] = Factory(dict)
     """All guests but the templates."""
@@ -174,46 +192,64 @@ class Servers:
 
     @cached_property
     def all(self) -> tuple[Server, ...]:
-        """In the order of their roles."""
-        found = [server for one in self.services for server in self.of_service(one)]
-        for one in self._without_service():
-            alike = [it for it in found if (it.vmid, it.role) == (one.vmid, one.role)]
-            if not any(one.storage in ("", it.storage) for it in alike):
-                found.append(one)
+        """Every role of every infrastructure guest, in the order of the roles."""
+        found = [server for service in self.services for server in self.of_service(service)]
+        for extra in self._without_service():
+            alike = [server for server in found if (server.vmid, server.role) == (extra.vmid, extra.role)]
+            if not any(extra.storage in ("", server.storage) for server in alike):
+                found.append(extra)
         return _ordered(found)
 
     def of_guest(self, vmid: int) -> tuple[Server, ...]:
-        return tuple(one for one in self.all if one.vmid == vmid)
+        """Return the roles that this guest has."""
+        return tuple(server for server in self.all if server.vmid == vmid)
 
     def of_storage(self, storage: str, node: str = "") -> tuple[Server, ...]:
-        """A directory can be on a share on one node, and on a disk on another."""
-        found = (one for one in self.all if storage and one.storage == storage)
-        return tuple(one for one in found if not (node and one.path) or self.of_path(one.path, node))
+        """Return the guests that serve this storage, optionally only as `node` mounts it.
+
+        A directory can be on a share on one node, and on a disk on another.
+        """
+        found = (server for server in self.all if storage and server.storage == storage)
+        return tuple(
+            server for server in found if not (node and server.path) or self.of_path(server.path, node)
+        )
 
     def of_path(self, path: str, node: str) -> tuple[Server, ...]:
-        """For a directory of that node, like the source of a bind mount."""
-        mounts = [one for one in self.services if one.node == node.lower() and not one.storage]
-        inner = max((one for one in mounts if one.has_path(path)), key=lambda one: one.path, default=None)
+        """Return the guests that serve a directory of that node, like the source of a bind mount."""
+        mounts = [
+            service for service in self.services if service.node == node.lower() and not service.storage
+        ]
+        inner = max(
+            (mount for mount in mounts if mount.has_path(path)), key=lambda mount: mount.path, default=None
+        )
         if inner is not None:
             return self.of_service(inner)
         managed = re.match(r"/mnt/pve/([^/]+)", path)
         return self.of_storage(managed[1]) if managed else ()
 
     def on_the_way_to(self, storage: str) -> tuple[Server, ...]:
-        """The routers in front of its server, and the name servers if it needs one and all are guests."""
+        """Return the router guests in front of the storage's server, and the DNS server guests that it needs.
+
+        DNS servers only count if all of them are guests.
+        """
         found: list[Server] = []
-        for service in (one for one in self.services if one.storage == storage):
+        for service in (service for service in self.services if service.storage == storage):
             if service.via:
                 found += self.of_service(Service(role=Role.GATEWAY, host=service.via))
-            resolvers = (it for it in self.services if (it.role, it.node) == (Role.NAME_SERVER, service.node))
-            if service.needs_dns and all(each := [self.of_service(one) for one in resolvers]):
-                found += [one for servers in each for one in servers]
+            resolvers = (
+                other
+                for other in self.services
+                if (other.role, other.node) == (Role.NAME_SERVER, service.node)
+            )
+            if service.needs_dns and all(each := [self.of_service(resolver) for resolver in resolvers]):
+                found += [server for servers in each for server in servers]
         return _ordered(found)
 
     def of_service(self, service: Service) -> tuple[Server, ...]:
+        """Return the guests that provide this service, each as a `Server` with the service's role."""
         assert service.role is not None, "a server has a role"
         # An IPv4 address comes first.
-        address = min(self.completed(service).addresses, key=lambda one: (":" in one, one), default="")
+        address = min(self.completed(service).addresses, key=lambda ip: (":" in ip, ip), default="")
         return tuple(
             Server(
                 role=service.role,
@@ -228,113 +264,144 @@ class Servers:
         )
 
     def guests_at(self, service: Service) -> dict[int, Proof]:
-        """The owner's word counts most, then the strongest proof, and then a guest that runs."""
+        """Return the IDs of the guests that provide the service, each with its evidence.
+
+        The owner's correction counts most, then the strongest proof, and then a guest that runs.
+        """
         service = self.completed(service)
-        if added := [one.vmid for one in self._added if self._is_about(one, service)]:
+        if added := [correction.vmid for correction in self._added if self._is_about(correction, service)]:
             return dict.fromkeys(added, Proof.OWNER)
         if not service.host:
             return {}
         found = [
-            ((list(Proof).index(proof), one.is_off), one.vmid, proof)
-            for one in self.candidates.values()
-            if (proof := one.proof_for(service)) and not self._is_denied(one.vmid, service.role)
+            ((list(Proof).index(proof), guest.is_off), guest.vmid, proof)
+            for guest in self.candidates.values()
+            if (proof := guest.proof_for(service)) and not self._is_denied(guest.vmid, service.role)
         ]
         return {vmid: proof for rank, vmid, proof in found if rank == min(found)[0]}
 
     def without_address(self, role: Role) -> set[int]:
-        """The guests that could have this role behind a router, where only an IP address would tell."""
+        """Return the guests of which only MAC addresses are known, and that are not denied this role.
+
+        They could have the role behind a router, where only an IP address would tell.
+        """
         return {
             vmid
-            for vmid, one in self.candidates.items()
-            if (known := one.configured | one.reported)
+            for vmid, guest in self.candidates.items()
+            if (known := guest.configured | guest.reported)
             and not any(map(literal, known))
             and not self._is_denied(vmid, role)
         }
 
     def completed(self, service: Service) -> Service:
-        """With what was seen earlier, if its name does not resolve or its machine does not answer now."""
+        """Return the service with missing IP and MAC addresses filled in from earlier observations.
+
+        That helps if its name does not resolve, or its machine does not answer now.
+        """
         if not service.addresses:
-            same = [one for one in self.services if one.names & service.names]
-            via = service.via or next((one.via for one in same if one.node == service.node), "")
-            service = evolve(service, resolved=frozenset(it for one in same for it in one.resolved), via=via)
+            same = [other for other in self.services if other.names & service.names]
+            via = service.via or next((other.via for other in same if other.node == service.node), "")
+            service = evolve(
+                service, resolved=frozenset(ip for other in same for ip in other.resolved), via=via
+            )
         if service.macs:
             return service
         macs = (mac for address in service.addresses for mac in self._macs.get(address, ()))
         return evolve(service, macs=frozenset(macs))
 
     def seeing(self, candidates: Iterable[Candidate] = (), services: Iterable[Service] = ()) -> Self:
-        """With present configurations. A guest keeps what only the record knows about it."""
+        """Return the record updated with the guests and services that provd sees now.
+
+        A guest keeps what only the record knows about it.
+        """
         merged = dict(self.candidates)
-        for one in candidates:
-            old = merged.get(one.vmid, one)
-            is_same = not old.configured or not one.configured or old.configured & one.configured
-            merged[one.vmid] = evolve(
-                old if is_same else one,
-                name=one.name or old.name,
-                configured=one.configured or old.configured,
-                is_off=one.is_off,
+        for guest in candidates:
+            old = merged.get(guest.vmid, guest)
+            is_same = not old.configured or not guest.configured or old.configured & guest.configured
+            merged[guest.vmid] = evolve(
+                old if is_same else guest,
+                name=guest.name or old.name,
+                configured=guest.configured or old.configured,
+                is_off=guest.is_off,
             )
         new = tuple(services)
-        hosts = {one.storage: one.host for one in new if one.storage and not one.path}
-        kept = tuple(one for one in self.services if hosts.get(one.storage, one.host) == one.host)
+        hosts = {service.storage: service.host for service in new if service.storage and not service.path}
+        kept = tuple(
+            service for service in self.services if hosts.get(service.storage, service.host) == service.host
+        )
         return evolve(self, candidates=merged, services=kept + tuple(map(self.completed, new)))
 
     def only(self, vmids: Collection[int]) -> Self:
-        """Without the guests that no longer exist."""
-        return evolve(self, candidates={vmid: one for vmid, one in self.candidates.items() if vmid in vmids})
+        """Return the record with only the guests in `vmids`, which drops those that no longer exist."""
+        return evolve(
+            self, candidates={vmid: guest for vmid, guest in self.candidates.items() if vmid in vmids}
+        )
 
     @cached_property
     def locked_in(self) -> tuple[Candidate, ...]:
-        """The servers of which no backup can be read without the server itself, also through other ones."""
+        """The guests of which no backup can be read without the guest itself, even indirectly."""
         needs = {
-            vmid: [self.needed_for(storage) for storage in one.backups_on]
-            for vmid, one in self.candidates.items()
-            if one.backups_on
+            vmid: [self.needed_for(storage) for storage in guest.backups_on]
+            for vmid, guest in self.candidates.items()
+            if guest.backups_on
         }
-        while free := [vmid for vmid, each in needs.items() if any(it.isdisjoint(needs) for it in each)]:
+        while free := [
+            vmid for vmid, each in needs.items() if any(needed.isdisjoint(needs) for needed in each)
+        ]:
             del needs[free[0]]
-        while idle := needs.keys() - {vmid for each in needs.values() for it in each for vmid in it}:
+        while idle := needs.keys() - {vmid for each in needs.values() for needed in each for vmid in needed}:
             del needs[idle.pop()]
         return tuple(self.candidates[vmid] for vmid in sorted(needs))
 
     def needed_for(self, storage: str) -> frozenset[int]:
-        """The guests without which it cannot be read. One of several name servers is none of them."""
-        found = (*self.of_storage(storage), *self.on_the_way_to(storage))
-        has_spare = len({one.vmid for one in found if one.role is Role.NAME_SERVER}) > 1
-        return frozenset(one.vmid for one in found if not (has_spare and one.role is Role.NAME_SERVER))
+        """Return the guests without which the storage cannot be read. Redundant DNS servers do not count."""
+        servers = (*self.of_storage(storage), *self.on_the_way_to(storage))
+        has_spare = len({server.vmid for server in servers if server.role is Role.NAME_SERVER}) > 1
+        return frozenset(
+            server.vmid for server in servers if not (has_spare and server.role is Role.NAME_SERVER)
+        )
 
     @cached_property
     def _macs(self) -> Mapping[str, set[str]]:
-        found: dict[str, set[str]] = {}
+        """The recorded MAC addresses for each IP address of a service."""
+        macs: dict[str, set[str]] = {}
         for service in self.services:
             for address in service.addresses:
-                found.setdefault(address, set()).update(service.macs)
-        return found
+                macs.setdefault(address, set()).update(service.macs)
+        return macs
 
     @property
     def _added(self) -> list[Correction]:
-        return [one for one in self.corrections if not one.is_denied and one.vmid in self.candidates]
+        """The owner's corrections that give an existing guest a role."""
+        return [entry for entry in self.corrections if not entry.is_denied and entry.vmid in self.candidates]
 
     def _is_denied(self, vmid: int, role: Role | None) -> bool:
-        return any(one.is_denied and (one.vmid, one.role) == (vmid, role) for one in self.corrections)
+        """Whether the owner has said that the guest does not have this role."""
+        return any(entry.is_denied and (entry.vmid, entry.role) == (vmid, role) for entry in self.corrections)
 
     def _is_about(self, added: Correction, service: Service) -> bool:
-        """A name server without an address can be behind the one that the nodes ask."""
+        """Whether the owner's correction refers to this service, by its role and its storage or address.
+
+        A DNS server without an address matches none, because it can be behind the one that the nodes ask.
+        """
         if added.role is not service.role:
             return False
         if added.storage:
-            same = (one for one in self.services if one.storage == added.storage)
-            return added.storage == service.storage or any(one.names & service.names for one in same)
+            same = (other for other in self.services if other.storage == added.storage)
+            return added.storage == service.storage or any(other.names & service.names for other in same)
         return added.address in service.names if added.address else added.role is not Role.NAME_SERVER
 
     def _without_service(self) -> Iterator[Server]:
-        for one in self._added:
+        """Yield the roles that need no observed service: those set by the owner, or guessed from a guest's
+        name.
+        """
+        for correction in self._added:
             yield Server(
-                role=one.role,
-                vmid=one.vmid,
-                name=self.candidates[one.vmid].name,
-                address=one.address,
-                storage=one.storage,
+                role=correction.role,
+                vmid=correction.vmid,
+                name=self.candidates[correction.vmid].name,
+                address=correction.address,
+                storage=correction.storage,
                 proof=Proof.OWNER,
             )
         for vmid, guest in self.candidates.items():
@@ -344,18 +411,22 @@ class Servers:
 
 
 def _ordered(servers: Iterable[Server]) -> tuple[Server, ...]:
-    """Several nodes see the same server, and the strongest proof stays."""
-    found: dict[Server, Server] = {}
-    for one in sorted(
-        servers, key=lambda it: (list(Role).index(it.role), it.vmid, list(Proof).index(it.proof))
+    """Sort the servers by role and ID, and remove duplicates.
+
+    Several nodes see the same server, and the entry with the strongest proof stays.
+    """
+    unique: dict[Server, Server] = {}
+    for server in sorted(
+        servers,
+        key=lambda server: (list(Role).index(server.role), server.vmid, list(Proof).index(server.proof)),
     ):
-        found.setdefault(evolve(one, proof=Proof.NAME), one)
-    return tuple(found.values())
+        unique.setdefault(evolve(server, proof=Proof.NAME), server)
+    return tuple(unique.values())
 
 
 @lru_cache(maxsize=1024)
 def literal(text: str) -> str:
-    """An IP address in its usual form. Empty: it is a name."""
+    """Return an IP address in its canonical form, without brackets and zone. Empty: the text is a name."""
     with suppress(ValueError):
         return str(ip_address(text.strip("[]").partition("%")[0]))
     return ""

@@ -26,15 +26,21 @@ class LastGuest:
 
     @property
     def is_down(self) -> bool:
-        """A node that shuts down stops its guests first, so each one that is still there counts."""
+        """Whether the guest counts as down: it runs on no other node, unless it was off and has moved.
+
+        A node that shuts down stops its guests first, so each one that is still there counts.
+        """
         return not (self.runs_there or (self.moved_to and self.was_off))
 
 
 def follow(
     node: str, before: Sequence[LastGuest], guests: Iterable[Guest], *, is_online: bool
 ) -> tuple[LastGuest, ...]:
-    """`guests` are those of the whole cluster. An online node forgets those that have left it."""
-    known, found = {one.vmid: one for one in before}, []
+    """Return the node's remembered guests, updated with where they are and whether they run.
+
+    `guests` are those of the whole cluster. An online node forgets those that have left it.
+    """
+    known, found = {last.vmid: last for last in before}, []
     for guest in guests:
         is_here = guest.node.lower() == node
         if guest.template or not (is_here or (guest.vmid in known and not is_online)):
@@ -49,15 +55,15 @@ def follow(
                 runs_there=not is_here and guest.status == "running",
             )
         )
-    return tuple(sorted(found, key=lambda one: (one.was_off, one.vmid)))
+    return tuple(sorted(found, key=lambda last: (last.was_off, last.vmid)))
 
 
 def whereabouts(last_known_guests: Sequence[LastGuest]) -> str:
-    """Sentences about the guests of an offline node."""
+    """Return sentences that say which guests of an offline node are down, and where the others run."""
     sentences = []
-    if down := [one.label for one in last_known_guests if one.is_down]:
+    if down := [guest.label for guest in last_known_guests if guest.is_down]:
         sentences.append(f"{counted(down, 'guest')} {'are' if down[1:] else 'is'} down: {listed(down)}.")
-    for node in sorted({one.moved_to for one in last_known_guests if one.runs_there}):
-        there = [one.label for one in last_known_guests if one.runs_there and one.moved_to == node]
+    for node in sorted({guest.moved_to for guest in last_known_guests if guest.runs_there}):
+        there = [guest.label for guest in last_known_guests if guest.runs_there and guest.moved_to == node]
         sentences.append(f"{node} now runs {listed(there)}.")
     return " ".join(sentences)

@@ -1,4 +1,4 @@
-"""What guests need from a node, and what the members offer. `placement.py` decides with it."""
+"""What guests need from a node, and what nodes offer. This is the input for placing guests."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -22,22 +22,22 @@ class Processor:
     model: str = ""
     """The same for all processors of one design. Empty: unknown."""
     flags: frozenset[str] = field(default=frozenset(), eq=False)
-    """They also depend on the kernel, which a rebuild changes."""
+    """The CPU flags. They also depend on the kernel, which a rebuild changes."""
 
 
 @frozen(kw_only=True)
 class Capacity:
-    """What a member offers to guests now."""
+    """What a node offers to guests now."""
 
     memory: int = 0
     """Free bytes."""
     processor: Processor = Processor()
     interfaces: frozenset[str] = frozenset()
-    """Including bridges and VNets."""
+    """Its network interfaces, including bridges and VNets."""
     snippets: frozenset[str] = frozenset()
-    """Of those that the guests use."""
+    """The snippets that it has, among those that the guests use."""
     paths: frozenset[str] = frozenset()
-    """Likewise."""
+    """The paths that it has, among those that the guests use."""
 
 
 @frozen(kw_only=True)
@@ -58,6 +58,7 @@ class Needs:
     """Those of them without which it starts."""
 
     def missing(self, source: Processor, target: Capacity, *, live: bool) -> Iterator[str]:
+        """Yield what the target node lacks for this guest: bridges, snippets, paths or a fitting CPU."""
         yield from (f"the bridge {name}" for name in sorted(self.bridges - target.interfaces))
         for name in sorted(self.snippets - target.snippets):
             if not live or name == self.hook_script:
@@ -67,6 +68,7 @@ class Needs:
             yield f"a processor for the CPU type {self.cpu_type}"
 
     def _runs_on(self, source: Processor, target: Processor) -> bool:
+        """Whether the guest's CPU type, which runs on `source`, also runs on the processor `target`."""
         if flag := _FLAG_OF_TYPE.get(self.cpu_type):
             return flag in target.flags or flag not in source.flags
         if _PORTABLE_TYPE.fullmatch(self.cpu_type) or _HOST_TYPE.fullmatch(self.cpu_type):
@@ -94,7 +96,10 @@ class Affinity:
     failback: bool = True
 
     def priority(self, node: str) -> int:
-        """Negative for a node that its rule does not prefer."""
+        """Return the node's priority in the HA rule.
+
+        It is negative for a node that the rule does not prefer.
+        """
         if self.avoided:
             return -1 if node in self.avoided else 0
         return self.priorities.get(node, -1)
@@ -107,7 +112,7 @@ class Affinity:
 
 @frozen
 class NewVolume:
-    """One that a restore creates."""
+    """A volume that a restore creates."""
 
     key: str
     sizes: Mapping[str, int]
@@ -141,36 +146,36 @@ class Migration:
     under_way: bool = False
     """It is migrating, or has just left."""
     turn: tuple[int, ...] = ()
-    """Guests with a lower one get their place first."""
+    """Its rank: guests with a lower one are placed first."""
     drawbacks: Mapping[str, tuple[float, ...]] = field(factory=dict)
-    """By node. Of those on which it fits, it takes one with the lowest."""
+    """The cost of each node. Among the nodes on which it fits, it takes one with the lowest."""
     restored: Mapping[str, Sequence[NewVolume]] = field(factory=dict)
-    """By node."""
+    """The volumes that a restore would create, by node."""
     overcommits: bool = False
-    """By the word of its owner, it uses less memory and space than it has."""
+    """The owner has confirmed that it uses less memory and space than it has."""
 
     @property
     def runs(self) -> bool:
-        """A paused guest does."""
+        """Whether the guest is not stopped. A paused guest counts as running."""
         return self.guest.status != "stopped"
 
 
 @frozen(kw_only=True)
 class Migrations:
-    """Of some guests of one node, as they are now."""
+    """The current migration data of some guests of one node."""
 
     each: Sequence[Migration]
     room: Room
     inactive: frozenset[tuple[str, str]] = frozenset()
     """Nodes, each with a storage that is configured there but does not work."""
     capacities: Mapping[str, Capacity | str] = field(factory=dict)
-    """By node. A text says why it is unknown."""
+    """What each node offers. A text says why that is unknown."""
     services: Mapping[int, Affinity] = field(factory=dict)
     """All guests of the cluster that HA manages."""
     last_choice: frozenset[str] = frozenset()
     """Nodes that only get the guests for which the others have no place."""
     shared: frozenset[str] = frozenset()
-    """The storages whose room all nodes use together."""
+    """The storages whose space all nodes use together."""
 
 
 NO_GUESTS = Migrations(each=(), room={})

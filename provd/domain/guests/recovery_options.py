@@ -1,4 +1,4 @@
-"""What has become of each guest of a dead member, volume by volume."""
+"""The state and the recovery options of each guest of a dead node, volume by volume."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
@@ -11,12 +11,12 @@ from provd.domain.text.wording import age
 
 
 class RecoveryOption(StrEnum):
-    """The best one that applies counts."""
+    """How a guest can come back. The best one that applies counts."""
 
     RECOVERED = "recovered"
-    """HA runs it on another member."""
+    """HA runs it on another node."""
     MOVED = "moved"
-    """It has left the member in another way since the snapshot."""
+    """It has left the node in another way since the configuration backup."""
     SHARED = "shared"
     KEPT_DISK = "kept_disk"
     REPLICA = "replica"
@@ -29,11 +29,11 @@ class Place(StrEnum):
     """Where a volume of a guest is."""
 
     SHARED = "shared"
-    """A running member has found it on shared storage."""
+    """A running node has found it on shared storage."""
     PRESENT = "present"
-    """The running member that has the guest has found it."""
+    """The running node that has the guest has found it."""
     DATA_DISK = "data_disk"
-    """A data disk of the dead member."""
+    """A data disk of the dead node."""
     SYSTEM_DISK = "system_disk"
     MISSING_DISK = "missing_disk"
     """A data disk that the new machine does not have, or that an installer has overwritten."""
@@ -42,7 +42,7 @@ class Place(StrEnum):
     HALF_WRITTEN = "half_written"
     """An interrupted restore has left a volume with its name."""
     UNREACHABLE = "unreachable"
-    """No running member could look into its shared storage."""
+    """No running node could read its shared storage."""
     UNKNOWN = "unknown"
 
 
@@ -76,10 +76,12 @@ class VolumeCondition:
 
     @property
     def is_path(self) -> bool:
+        """Whether the volume is a device or bind mount, and not on a storage."""
         return self.name.startswith("/")
 
     @property
     def is_found(self) -> bool:
+        """Whether a running node has found the volume, on shared storage or on its own."""
         return self.place in (Place.SHARED, Place.PRESENT)
 
     def __str__(self) -> str:
@@ -96,7 +98,7 @@ class SavedVolume:
     storage: str
     size: int
     path: str
-    """Of a mount point, inside its container."""
+    """The path of a mount point, inside its container."""
     is_held: bool
     is_cloud_init: bool
 
@@ -142,7 +144,7 @@ class GuestCondition:
     """The node that has its configuration."""
     is_node_online: bool = False
     has_moved: bool = False
-    """`node` is not the member that has died."""
+    """`node` is not the node that has died."""
     volumes: Sequence[VolumeCondition]
     runs: bool = False
     machine: str = ""
@@ -170,7 +172,7 @@ class GuestCondition:
     older: Mapping[str, str] = Factory(dict)
     """The volume ID of an older backup, by the key of each volume that it has and `backup` lacks."""
     unsearched: Sequence[str] = ()
-    """Storages and members on which provd could not look for a copy."""
+    """Storages and nodes on which provd could not search for a backup or replica."""
     unsearched_in_node: Sequence[str] = ()
     """The storages among them that only its dead node has, apart from the system disk."""
     restore_obstacle: str = ""
@@ -187,41 +189,52 @@ class GuestCondition:
 
     @property
     def waits_for(self) -> tuple[int, ...]:
-        """The other guests that come first. A server with a copy does not wait for a newer one."""
+        """The IDs of the other guests that have to run first, because they serve its disks or backups.
+
+        An infrastructure guest with a backup or replica does not wait for a newer one.
+        """
         has_enough = self.serves and (self.backup or self.replica)
         servers = (*self.disks_wait_for, *(() if has_enough else self.backups_wait_for))
-        return tuple(dict.fromkeys(one.vmid for one in servers if one.vmid != self.vmid))
+        return tuple(dict.fromkeys(server.vmid for server in servers if server.vmid != self.vmid))
 
     @property
     def holds_own_backup(self) -> bool:
-        """No copy was found, and it is the only server for which its backups wait."""
-        return not (self.backup or self.replica) and {one.vmid for one in self.backups_wait_for} == {
+        """Whether no backup or replica was found, and its backups can only be reached through the guest
+        itself.
+        """
+        return not (self.backup or self.replica) and {server.vmid for server in self.backups_wait_for} == {
             self.vmid
         }
 
     @property
     def is_in_hands_of_ha(self) -> bool:
+        """Whether HA manages the guest, and has not given up on it."""
         return self.ha_state not in ("", *HA_HAS_GIVEN_UP)
 
     @property
     def is_whole(self) -> bool:
-        return not self.is_unfinished and all(one.is_found for one in self.volumes)
+        """Whether all its volumes were found, and no restore is unfinished."""
+        return not self.is_unfinished and all(volume.is_found for volume in self.volumes)
 
     @property
     def has_no_backup(self) -> bool:
-        """Whether it needs one, and a complete search has found none."""
+        """Whether the guest has lost a volume, and a complete search has found no backup."""
         is_open = self.runs or self.is_unfinished or self.unsearched or self.has_unread_backup
         return self.backup is None and not is_open and any(volume.place in GONE for volume in self.volumes)
 
     @property
     def replica_lacks(self) -> tuple[str, ...]:
+        """The keys of its volumes that are neither in the replica nor on shared storage."""
         holds = self.replica.holds if self.replica is not None else frozenset()
         return tuple(
-            one.key for one in self.volumes if one.key not in holds and one.place is not Place.SHARED
+            volume.key
+            for volume in self.volumes
+            if volume.key not in holds and volume.place is not Place.SHARED
         )
 
     @property
     def backup_lacks(self) -> tuple[str, ...]:
+        """The keys of its lost volumes that the backup does not have."""
         return restoration(self).lacking
 
 
@@ -237,18 +250,23 @@ class VolumeSplit:
 
 
 def restoration(guest: GuestCondition, *, elsewhere: bool = False) -> VolumeSplit:
-    """`elsewhere` is on another member, which cannot reach the disks of the dead one."""
+    """Sort the guest's volumes by what a restore of its backup does: restored, kept, lacking or doubtful.
+
+    With `elsewhere`, the restore is on another node, which cannot reach the disks of the dead one.
+    """
     holds = guest.backup.holds if guest.backup is not None else frozenset()
     restored, kept, lacking, doubtful = (list[str]() for _ in range(4))
-    for one in guest.volumes:
-        if one.is_found:
-            kept.append(one.key)
-        elif one.place in GONE or (elsewhere and one.place is not Place.UNREACHABLE):
-            (restored if one.key in holds else lacking).append(one.key)
-        elif (one.place is Place.DATA_DISK and not guest.has_moved) or (one.is_path and one.key not in holds):
-            kept.append(one.key)
+    for volume in guest.volumes:
+        if volume.is_found:
+            kept.append(volume.key)
+        elif volume.place in GONE or (elsewhere and volume.place is not Place.UNREACHABLE):
+            (restored if volume.key in holds else lacking).append(volume.key)
+        elif (volume.place is Place.DATA_DISK and not guest.has_moved) or (
+            volume.is_path and volume.key not in holds
+        ):
+            kept.append(volume.key)
         else:
-            doubtful.append(one.key)
+            doubtful.append(volume.key)
     return VolumeSplit(restored=(*restored,), kept=(*kept,), lacking=(*lacking,), doubtful=(*doubtful,))
 
 
@@ -258,32 +276,35 @@ class GuestRecovery:
     fate: RecoveryOption
     message: str
     backup: Backup | None = None
-    """The one that provd can restore."""
+    """The backup that provd can restore."""
     replica: Replica | None = None
-    """The one from which provd can start it."""
+    """The replica from which provd can start the guest."""
     had_no_backup: bool = False
     """provd cannot search for one yet, but the last forecast saw none that would survive."""
 
 
 def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
+    """Decide how the guest can come back, with a message and the backup or replica that provd can use."""
     if guest.is_unfinished:
         return _unfinished(guest)
     if guest.is_whole or (guest.has_moved and guest.runs):
-        fate, message = _intact(guest)
-        notes = "".join(f" {one}." for one in guest.volumes if one.note)
+        option, message = _intact(guest)
+        notes = "".join(f" {volume}." for volume in guest.volumes if volume.note)
         return GuestRecovery(
-            guest=guest, fate=fate, message=" ".join([*_jobs(guest), message + notes, *guest.start_obstacles])
+            guest=guest,
+            fate=option,
+            message=" ".join([*_role_sentences(guest), message + notes, *guest.start_obstacles]),
         )
-    fate = _by_copies(guest)
+    option = _by_copies(guest)
     replica = guest.replica if _helps(guest.replica, guest) else None
     backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
     split = restoration(guest)
     can_restore = backup is not None and split.restored and not split.doubtful and not guest.restore_obstacle
-    sentences = [*_jobs(guest), *_losses(guest, fate)]
+    sentences = [*_role_sentences(guest), *_losses(guest, option)]
     if replica is not None:
         sentences.append(f"{replica.node} has a replica that is {age(replica.at, at)} old.")
         sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
-    if backup is not None and fate is not RecoveryOption.KEPT_DISK:
+    if backup is not None and option is not RecoveryOption.KEPT_DISK:
         sentences.append(f"Its newest suitable backup is {age(backup.at, at)} old: {backup.volume}.")
         sentences += [
             *_lacking("The backup", split.lacking),
@@ -291,12 +312,12 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
             str(guest.missing_room or ""),
             guest.restore_obstacle,
         ]
-    if fate is not RecoveryOption.KEPT_DISK:
-        sentences += [*_doubts(guest, fate), _how_to_keep(guest)]
+    if option is not RecoveryOption.KEPT_DISK:
+        sentences += [*_doubts(guest, option), _how_to_keep(guest)]
     can_move = (guest.is_node_online or not guest.has_moved) and not _has(guest, Place.UNREACHABLE)
     return GuestRecovery(
         guest=guest,
-        fate=fate,
+        fate=option,
         message=" ".join(filter(None, sentences)),
         backup=backup if can_restore else None,
         replica=replica if can_move else None,
@@ -304,10 +325,11 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
 
 
 def _unfinished(guest: GuestCondition) -> GuestRecovery:
+    """Return the recovery of a guest whose restore runs or was interrupted, with the backup for a retry."""
     backup = None if guest.restore_obstacle or restoration(guest).doubtful else guest.backup
     sentences = [
         "A restore runs, or was interrupted.",
-        *(f"{one}." for one in guest.volumes if one.note or one.place is Place.HALF_WRITTEN),
+        *(f"{volume}." for volume in guest.volumes if volume.note or volume.place is Place.HALF_WRITTEN),
         guest.restore_obstacle,
         "Restore it again: provd waits for the first attempt, or cleans up."
         if backup
@@ -319,6 +341,7 @@ def _unfinished(guest: GuestCondition) -> GuestRecovery:
 
 
 def _intact(guest: GuestCondition) -> tuple[RecoveryOption, str]:
+    """Return the recovery option and message for a guest that has all its disks, or runs on another node."""
     if guest.has_moved and guest.ha_state:
         state = "runs" if guest.runs else f"does not run (HA state: {guest.ha_state})"
         return RecoveryOption.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
@@ -333,9 +356,10 @@ def _intact(guest: GuestCondition) -> tuple[RecoveryOption, str]:
 
 
 def _by_copies(guest: GuestCondition) -> RecoveryOption:
+    """Return the best option for a guest with lost volumes: data disk, replica, backup, unknown or lost."""
     if _has(guest, Place.UNREACHABLE):
         return RecoveryOption.UNKNOWN
-    if all(one.is_found or one.place is Place.DATA_DISK for one in guest.volumes):
+    if all(volume.is_found or volume.place is Place.DATA_DISK for volume in guest.volumes):
         return RecoveryOption.KEPT_DISK
     if _helps(guest.replica, guest):
         return RecoveryOption.REPLICA
@@ -346,15 +370,23 @@ def _by_copies(guest: GuestCondition) -> RecoveryOption:
 
 
 def _has(guest: GuestCondition, place: Place) -> bool:
-    return any(one.place is place for one in guest.volumes)
+    """Whether one of the guest's volumes is in this place."""
+    return any(volume.place is place for volume in guest.volumes)
 
 
 def _helps(copy: Backup | Replica | None, guest: GuestCondition) -> bool:
-    """Whether it has a volume that was not found."""
-    return copy is not None and any(one.key in copy.holds for one in guest.volumes if not one.is_found)
+    """Whether the backup or replica has one of the guest's volumes that was not found."""
+    return copy is not None and any(
+        volume.key in copy.holds for volume in guest.volumes if not volume.is_found
+    )
 
 
 def _beats_replica(guest: GuestCondition) -> bool:
+    """Whether the backup is preferred to the replica: it is chosen, newer, or has a volume that the other
+    lacks.
+
+    Also true if either of them is missing.
+    """
     backup, replica = guest.backup, guest.replica
     if backup is None or replica is None or guest.is_backup_chosen:
         return True
@@ -362,12 +394,16 @@ def _beats_replica(guest: GuestCondition) -> bool:
 
 
 def better_replica(guest: GuestCondition, without: Sequence[str] = ()) -> Replica | None:
-    """For a backup that the plan of a rescue could not read: it can turn out to be missing, or older."""
-    guest = evolve(guest, volumes=[one for one in guest.volumes if one.key not in without])
+    """Return the guest's replica, unless its backup is chosen or preferred. Volumes in `without` are ignored.
+
+    This is for a backup that the plan of a rescue could not read: it can turn out to be missing, or older.
+    """
+    guest = evolve(guest, volumes=[volume for volume in guest.volumes if volume.key not in without])
     return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
 
 
 def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:
+    """Yield a sentence if a restore on the guest's node has to wait, or keeps some of the volumes."""
     if keys := ", ".join(split.doubtful):
         yield f"On its own node, a restore has to wait until {keys} is found or known to be gone."
     elif split.restored and split.kept:
@@ -376,9 +412,12 @@ def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:
 
 
 def _how_to_keep(guest: GuestCondition) -> str:
-    """The warning for a guest that is not whole. It needs no backup, because the owner may know of one."""
-    volumes = (one for one in guest.volumes if one.place not in GONE and not one.is_path)
-    if not (left := ", ".join(f"{one.key} ({one.name})" for one in volumes)):
+    """Return a warning not to overwrite or remove a guest whose disks may have survived. Empty: none may.
+
+    It needs no backup, because the owner may know of one.
+    """
+    volumes = (volume for volume in guest.volumes if volume.place not in GONE and not volume.is_path)
+    if not (left := ", ".join(f"{volume.key} ({volume.name})" for volume in volumes)):
         return ""
     return (
         f"These disks may be left: {left}. Do not restore over this guest in Proxmox VE or remove it, "
@@ -386,30 +425,36 @@ def _how_to_keep(guest: GuestCondition) -> str:
     )
 
 
-def _losses(guest: GuestCondition, fate: RecoveryOption) -> Iterator[str]:
+def _losses(guest: GuestCondition, option: RecoveryOption) -> Iterator[str]:
+    """Yield sentences about what has happened to the guest's configuration and volumes."""
     if guest.has_moved:
         yield f"Only its configuration has moved to {guest.node}."
-    if fate is RecoveryOption.KEPT_DISK:
+    if option is RecoveryOption.KEPT_DISK:
         yield "It is intact if its data disk works and is in the machine."
     yield from (
-        f"{one}." for one in guest.volumes if one.note or not (one.is_found or one.place is Place.DATA_DISK)
+        f"{volume}."
+        for volume in guest.volumes
+        if volume.note or not (volume.is_found or volume.place is Place.DATA_DISK)
     )
 
 
 def _lacking(copy: str, keys: Sequence[str]) -> list[str]:
+    """Return a sentence that names the volumes which the backup or replica lacks, or none without `keys`."""
     return [f"{copy} lacks {', '.join(keys)}."] if keys else []
 
 
 def in_older_backups(older: Mapping[str, str]) -> Iterator[str]:
+    """Yield advice for each older backup that has missing volumes. `older` maps volume keys to backups."""
     for backup in dict.fromkeys(older.values()):
-        keys = ", ".join(key for key, one in older.items() if one == backup)
+        keys = ", ".join(key for key, holder in older.items() if holder == backup)
         yield (
             f"The older backup {backup} has {keys}. Protect it from pruning. To reach that data, "
             "restore it under a new ID in Proxmox VE, and do not start both guests."
         )
 
 
-def _doubts(guest: GuestCondition, fate: RecoveryOption) -> Iterator[str]:
+def _doubts(guest: GuestCondition, option: RecoveryOption) -> Iterator[str]:
+    """Yield sentences about older, rejected and unreachable backups, or that provd has found none."""
     yield from in_older_backups(guest.older)
     if guest.passed_over:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
@@ -417,17 +462,19 @@ def _doubts(guest: GuestCondition, fate: RecoveryOption) -> Iterator[str]:
     if guest.unsearched:
         yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
         yield from _way_to_copies(guest)
-    if fate is RecoveryOption.LOST:
+    if option is RecoveryOption.LOST:
         yield "provd found no replica and no backup that has this data."
 
 
-def _jobs(guest: GuestCondition) -> list[str]:
-    jobs = dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME)
+def _role_sentences(guest: GuestCondition) -> list[str]:
+    """Return a sentence that names the guest's infrastructure roles, if it has any. Guesses do not count."""
+    jobs = dict.fromkeys(server.job for server in guest.serves if server.proof is not Proof.NAME)
     return [f"It is {' and '.join(jobs)}."] if jobs else []
 
 
 def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
-    others = dict.fromkeys(str(one) for one in guest.backups_wait_for if one.vmid != guest.vmid)
+    """Yield advice on how to reach the backups on storages that provd could not search."""
+    others = dict.fromkeys(str(server) for server in guest.backups_wait_for if server.vmid != guest.vmid)
     if others:
         yield f"A copy there may be intact, and can be read when {' and '.join(others)} is back."
     elif guest.unsearched_in_node and not guest.backups_wait_for:
@@ -437,13 +484,14 @@ def _way_to_copies(guest: GuestCondition) -> Iterator[str]:
         yield "A copy there may be intact. If its server is a guest, bring that back first, and check again."
     elif guest.holds_own_backup:
         yield "provd cannot restore it from a storage that needs this guest itself."
-        if any(one.role in HOLD_DATA for one in guest.backups_wait_for):
+        if any(server.role in HOLD_DATA for server in guest.backups_wait_for):
             yield _survivors(guest)
         yield "`provd manual servers` shows how to reach the backups. Never remove and add the storage."
 
 
 def _survivors(guest: GuestCondition) -> str:
-    left = [one for one in guest.volumes if one.is_found or one.place is Place.DATA_DISK]
-    if found := ", and ".join(f"{one.key} ({one.name}) {_WHERE[one.place]}" for one in left):
+    """Return a sentence on the guest's surviving volumes, which may hold the backups that it serves."""
+    left = [volume for volume in guest.volumes if volume.is_found or volume.place is Place.DATA_DISK]
+    if found := ", and ".join(f"{volume.key} ({volume.name}) {_WHERE[volume.place]}" for volume in left):
         return f"The backups have survived if they are here: {found}."
     return "None of its volumes is known to have survived, but it may keep its data on a device or share."

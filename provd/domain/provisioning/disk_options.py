@@ -10,6 +10,7 @@ from provd.domain.errors import Invalid, Problem
 
 
 def _gib(value: object) -> float:
+    """Parse a size in GiB, like `64` or `0.5 GiB`. Raises `Invalid`."""
     found = re.fullmatch(r"([0-9]{1,7}(?:\.[0-9]+)?) ?(?:g|gib)?", str(value).strip().lower())
     if found is None:
         raise Invalid("must be a size in GiB, like 64 or 0.5")
@@ -17,13 +18,17 @@ def _gib(value: object) -> float:
 
 
 def _system_size(value: object) -> float:
+    """Parse a size in GiB, and raise `Invalid` if it is less than 2."""
     if (size := _gib(value)) < 2:
         raise Invalid("must be at least 2 GiB")
     return size
 
 
 def _between(least: int, most: int) -> Callable[[int], int]:
+    """Return a validator that raises `Invalid` for a number outside these inclusive limits."""
+
     def check(number: int) -> int:
+        """Return the number, or raise `Invalid` if it is out of range."""
         if not least <= number <= most:
             raise Invalid(f"must be between {least} and {most}")
         return number
@@ -44,6 +49,7 @@ class LvmOptions:
     minfree: Size | None = None
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield a problem if the swap is larger than half of `hdsize`."""
         if self.hdsize and self.swapsize and self.swapsize > self.hdsize / 2:
             yield ("swapsize",), "must be at most half of hdsize"
 
@@ -70,5 +76,5 @@ DEFAULT_LVM, DEFAULT_ZFS, DEFAULT_BTRFS = LvmOptions(), ZfsOptions(), BtrfsOptio
 
 
 def options_key(filesystem: str) -> str:
-    """The key for the options of a file system, in a server type and in the answer file."""
+    """Return the key for the options of a file system, in a server type and in the answer file."""
     return filesystem if filesystem in ("zfs", "btrfs") else "lvm"

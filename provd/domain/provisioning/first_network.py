@@ -11,10 +11,13 @@ from provd.domain.provisioning.network import BondMode
 @frozen(kw_only=True)
 class FirstNetwork:
     cards: tuple[str, ...] = ()
-    """MAC addresses, or the names in a profile. If the machine has none of them, the installer's counts."""
+    """The NICs, by MAC address or name in a profile.
+
+    If the machine has none of them, the installer's counts.
+    """
     tag: int | None = None
     bridge_vids: str = ""
     """vmbr0 carries these VLANs, and the address is above it. Empty: all of vmbr0 is in the VLAN `tag`."""
     bond: str = ""
-    """Its name."""
+    """The name of the bond."""
     bond_mode: BondMode | None = None

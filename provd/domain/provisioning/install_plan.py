@@ -24,6 +24,7 @@ from provd.domain.text.secrets import Secret
 
 
 def _words(text: str) -> frozenset[str]:
+    """Split the text at white space into a set of words."""
     return frozenset(text.split())
 
 
@@ -92,9 +93,9 @@ class InstallPlan:
     disks: tuple[str, ...]
     disk_options: DiskOptions | None = None
     installer_arguments: tuple[str, ...] = ()
-    """For the kernel."""
+    """Arguments for the installer's kernel."""
     was_member: bool = False
-    """provd has read its running system."""
+    """Whether the host was a node whose running system provd has read."""
     reboot_on_error: bool = True
     """False: the installer waits in a root shell, with the error on its screen."""
 
@@ -127,7 +128,10 @@ def parse_keyboard(text: str) -> str:
 
 
 def parse_timezone(text: str) -> str:
-    """A name like Europe/Vienna, or UTC. The installer accepts neither Etc/UTC nor old aliases."""
+    """Return the name of a time zone, like Europe/Vienna or UTC, or raise `Invalid`.
+
+    The installer accepts neither Etc/UTC nor old aliases.
+    """
     zone = text.strip()
     if zone not in TIMEZONES:
         raise Invalid(
@@ -147,7 +151,10 @@ def parse_mailto(text: str) -> str:
 
 
 def parse_domain(text: str) -> str:
-    """One or more DNS labels in lower case. Host name and domain together can have 253 characters."""
+    """Return a domain as DNS labels in lower case, or raise `Invalid`.
+
+    Host name and domain together can have 253 characters.
+    """
     domain = text.strip().lower()
     if len(domain) > 189 or not all(_DOMAIN_LABEL.fullmatch(label) for label in domain.split(".")):
         raise Invalid(
@@ -166,7 +173,10 @@ def parse_filesystem(text: str) -> str:
 
 
 def parse_raid(text: str) -> str:
-    """A RAID level in the installer's spelling (`raid1`, `raidz-2`). Also accepts RAID1 and raidz2."""
+    """Return a RAID level in the installer's spelling (`raid1`, `raidz-2`), or raise `Invalid`.
+
+    It also accepts RAID1 and raidz2.
+    """
     level = re.sub(r"^raidz([123])$", r"raidz-\1", text.strip().lower())
     known = {level: None for levels in RAIDS.values() for level in levels}
     if level not in known:
@@ -175,7 +185,7 @@ def parse_raid(text: str) -> str:
 
 
 def parse_nic_name(text: str) -> str:
-    """The name of a network link that the installer can pin: 2 to 15 characters."""
+    """Return a NIC name that the installer can pin (2 to 15 characters), or raise `Invalid`."""
     name = text.strip()
     if _NIC_NAME.fullmatch(name) is None:
         raise Invalid(f"{text[:40]!r} is not a NIC's name like enp1s0 or eno1", "management_nic")
@@ -183,9 +193,10 @@ def parse_nic_name(text: str) -> str:
 
 
 def parse_root_password_hash(text: str) -> Secret:
-    """A crypt(5) hash: yescrypt, gost-yescrypt, scrypt, SHA-512, SHA-256 or bcrypt.
+    """Validate a crypt(5) hash: yescrypt, gost-yescrypt, scrypt, SHA-512, SHA-256 or bcrypt.
 
-    The installer accepts any text, and nobody could log in with an invalid hash. The error does not show it.
+    The installer accepts any text, and nobody could log in with an invalid hash. Raises `Invalid`, which does
+    not show the hash.
     """
     value = text.strip()
     if not value:
@@ -205,7 +216,7 @@ def parse_root_password_hash(text: str) -> Secret:
 
 
 def check_plan(plan: InstallPlan) -> None:
-    """Raises `Invalid` for valid values that do not fit together."""
+    """Raise `Invalid` if the plan's disks, file system, address or name do not fit together."""
     _check_disks(plan)
     if plan.filesystem == "btrfs" and plan.product is not Product.PVE:
         raise Invalid(f"{plan.product.label} does not support btrfs: use ext4, xfs or zfs", "filesystem")
@@ -216,6 +227,7 @@ def check_plan(plan: InstallPlan) -> None:
 
 
 def _check_disks(plan: InstallPlan) -> None:
+    """Raise `Invalid` if a disk is named twice, or file system, RAID level and number of disks do not fit."""
     levels = RAIDS.get(plan.filesystem)
     if levels is None:
         raise Invalid(f"{plan.filesystem[:40]!r} is not a file system", "filesystem")
@@ -245,13 +257,16 @@ def _check_disks(plan: InstallPlan) -> None:
 
 
 def _check_address(address: StaticAddress, *, was_member: bool) -> None:
-    """The installer does not check this, and the host would be unreachable."""
+    """Raise `Invalid` unless the address is a host's address with its gateway in the same network.
+
+    The installer does not check this, and the host would be unreachable.
+    """
     cidr, network = address.cidr, address.cidr.network
     if network.num_addresses == 1:
         raise Invalid(f"{cidr} has no prefix length: write it like {cidr.ip}/24", "address")
     if network.num_addresses > 2 and cidr.ip in (network.network_address, network.broadcast_address):
         raise Invalid(f"{cidr.ip} is the first or last address of {network}, not a host's", "address")
-    # The installer insists on a gateway, so members in a network without a router often name themselves.
+    # The installer insists on a gateway, so nodes in a network without a router often name themselves.
     if address.gateway == cidr.ip and not was_member:
         raise Invalid(f"the gateway {address.gateway} is the host itself", "gateway")
     if address.gateway not in network:

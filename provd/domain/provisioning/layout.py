@@ -1,4 +1,4 @@
-"""How a member was installed. A rebuild repeats it, unless the host or its server type says otherwise."""
+"""How a node was installed. A rebuild repeats it, unless the host or its server type says otherwise."""
 
 from attrs import field, frozen
 
@@ -14,7 +14,10 @@ from provd.domain.provisioning.disk_options import (
 
 @frozen(kw_only=True)
 class Layout:
-    """None stands for a value that is unknown, or that the installer does not accept."""
+    """The disk layout and locale of an installed system.
+
+    None stands for a value that is unknown, or that the installer does not accept.
+    """
 
     domain: str | None = None
     timezone: str | None = None
@@ -30,7 +33,7 @@ class Layout:
     differences: tuple[str, ...] = ()
     """Sentences about smaller things that the installer does in another way."""
     other_partitions: tuple[str, ...] = ()
-    """Those that somebody has added to the disks of the system, with their sizes."""
+    """The partitions that somebody has added to the disks of the system, with their sizes."""
     # These describe the state of the machine, so a change is not another layout.
     bios: bool | None = field(default=None, eq=False)
     """It has booted without UEFI."""

@@ -12,12 +12,15 @@ from provd.domain.provisioning.layout import Layout
 
 @frozen(kw_only=True)
 class ManualInstall:
-    """As the checks have seen it. This is stored, so it never has the password."""
+    """A manually installed system, as the checks have seen it.
+
+    This is stored, so it never has the password.
+    """
 
     address: str
     ssh_port: int = 22
     fingerprint: str
-    """The one that the owner has confirmed."""
+    """The fingerprint of the SSH host key that the owner has confirmed."""
     machine_id: str
     host_keys: tuple[str, ...]
     machine: Identity
@@ -33,7 +36,10 @@ class ManualInstall:
         return ip_address(self.address)
 
     def given_to(self, host: Host) -> Host:
-        """Later rebuilds repeat its disks and file system. A node keeps its own domain and time zone."""
+        """Return the host with this system's disks and file system, so that later rebuilds repeat them.
+
+        A node keeps its own domain and time zone.
+        """
         new, old = self.layout, host.layout or Layout()
         is_named = self.overrides_type and not new.obstacle
         options = evolve(

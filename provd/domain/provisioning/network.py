@@ -38,7 +38,7 @@ class HashPolicy(StrEnum):
 
 
 def parse_name(text: str) -> str:
-    """`eno1`, `bond0`, `vmbr0` or, for a VLAN, `vmbr0.40`."""
+    """Validate an interface name like `eno1`, `bond0` or, for a VLAN, `vmbr0.40`. Raises `Invalid`."""
     match = re.fullmatch(r"[a-zA-Z][a-zA-Z0-9_-]{1,14}(?:\.([1-9][0-9]{0,3}))?", text)
     if match is None or len(text) > 15 or int(match[1] or 0) > 4094:
         raise Invalid(f"{text[:40]!r} is not the name of an interface, like eno1, bond0, vmbr0 or vmbr0.40")
@@ -46,6 +46,7 @@ def parse_name(text: str) -> str:
 
 
 def parse_address(text: str) -> Address:
+    """Parse `management`, or an address or network with its prefix length."""
     if text == Special.MANAGEMENT:
         return Special.MANAGEMENT
     if "/" in text:
@@ -60,6 +61,7 @@ def parse_mtu(value: int) -> int:
 
 
 def parse_vids(text: str) -> str:
+    """Validate a list of VLAN IDs and ranges, like `10 20-30`. Raises `Invalid`."""
     ranges = re.findall(r"(\d+)(?:-(\d+))?", text)
     fit = all(0 < int(first) <= int(last or first) <= 4094 for first, last in ranges)
     if not fit or not re.fullmatch(r"\d+(-\d+)?( \d+(-\d+)?)*", text):
@@ -89,16 +91,17 @@ class Interface:
 
     @property
     def members(self) -> tuple[str, ...]:
-        """The interfaces that belong to it."""
+        """The names of its bridge ports and bond slaves."""
         return (*(self.bridge_ports or ()), *(self.bond_slaves or ()))
 
     @property
     def lower(self) -> tuple[str, ...]:
-        """All interfaces that it needs."""
+        """The interfaces directly below it: its bridge ports, its bond slaves, and the parent of a VLAN."""
         parent, dot, _ = self.name.rpartition(".")
         return (*self.members, parent) if dot else self.members
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield a problem for each bridge, bond or corosync setting that does not fit the interface."""
         if (self.bridge_ports is not None) != bool(re.fullmatch(r"vmbr\w+", self.name)):
             yield ("bridge_ports",), "are for bridges, which Proxmox VE calls vmbr0, vmbr1 and so on"
         if bool(self.bond_slaves) != bool(re.fullmatch(r"bond\d+", self.name)):
@@ -114,7 +117,10 @@ class Interface:
 
 
 def network_problems(interfaces: Sequence[Interface]) -> Iterator[Problem]:
-    """What does not fit together."""
+    """Yield the conflicts between interfaces: duplicates, missing or shared ports, and MTUs.
+
+    Exactly one interface must have the management address.
+    """
     known = {interface.name: interface for interface in interfaces}
     masters: dict[str, str] = {}
     for number, interface in enumerate(interfaces):
@@ -141,12 +147,12 @@ def network_problems(interfaces: Sequence[Interface]) -> Iterator[Problem]:
 
 
 def is_virtual(name: str) -> bool:
-    """A bond, bridge or VLAN."""
+    """Whether the name is that of a bond, bridge or VLAN."""
     return re.fullmatch(r"(bond|vmbr)\w+|.*\..*", name) is not None
 
 
 def is_network(address: Address | None) -> bool:
-    """Whether the host's number has to be added."""
+    """Whether the value is a network like 10.0.40.0/24, to which the host's number has to be added."""
     return (
         isinstance(address, IPInterface)
         and address.network.num_addresses > 2
@@ -163,9 +169,9 @@ class Management:
 
 
 def address_in(wanted: IPInterface, management: Management) -> IPInterface:
-    """The host's address in a network, with the same number as in the management network.
+    """Return the host's address in a network, with the same number as in the management network.
 
-    With 192.168.1.21/24, it is 10.0.40.21 in 10.0.40.0/24. Raises `Invalid`.
+    With 192.168.1.21/24, it is 10.0.40.21 in 10.0.40.0/24. A host address stays as it is. Raises `Invalid`.
     """
     if not is_network(wanted):
         return wanted
@@ -181,7 +187,7 @@ def address_in(wanted: IPInterface, management: Management) -> IPInterface:
 def link_addresses(
     interfaces: Sequence[Interface], management: Management
 ) -> tuple[IPv4Address | IPv6Address, ...]:
-    """For the second and further corosync links. Raises `Invalid`."""
+    """Return the host's addresses for the second and further corosync links. Raises `Invalid`."""
     return tuple(
         address_in(interface.address, management).ip
         for interface in interfaces
@@ -190,12 +196,12 @@ def link_addresses(
 
 
 def interfaces_file(interfaces: Sequence[Interface], management: Management) -> str:
-    """/etc/network/interfaces, in the form in which Proxmox VE writes it. Raises `Invalid`."""
+    """Render /etc/network/interfaces in the form in which Proxmox VE writes it. Raises `Invalid`."""
     known = {interface.name: interface for interface in interfaces}
     mtus = _mtus(interfaces)
-    cards = dict.fromkeys(name for interface in interfaces for name in interface.lower if name not in known)
+    nics = dict.fromkeys(name for interface in interfaces for name in interface.lower if name not in known)
     blocks = ["auto lo\niface lo inet loopback\n"]
-    for name in cards:
+    for name in nics:
         blocks.append(_block(name, "inet manual", {"mtu": mtus.get(name)}))
     for interface in interfaces:
         address = interface.address
@@ -228,7 +234,10 @@ def interfaces_file(interfaces: Sequence[Interface], management: Management) -> 
 
 
 def _mtus(interfaces: Sequence[Interface]) -> Mapping[str, int]:
-    """Those in the profile, and for the interfaces below, that of the interfaces above."""
+    """Return the MTUs by interface name.
+
+    One without its own inherits the largest of the interfaces above it.
+    """
     mtus = {interface.name: interface.mtu for interface in interfaces if interface.mtu}
     given = set(mtus)
     for _ in interfaces:  # once for each layer
@@ -240,12 +249,16 @@ def _mtus(interfaces: Sequence[Interface]) -> Mapping[str, int]:
 
 
 def _block(name: str, method: str, settings: Mapping[str, object]) -> str:
+    """Render one `iface` stanza, without the settings that are None."""
     lines = [f"\t{key} {value}\n" for key, value in settings.items() if value is not None]
     return f"iface {name} {method}\n{''.join(lines)}"
 
 
 def find_management(text: str) -> Management:
-    """The interface with a gateway in an interfaces file. Raises `Invalid`."""
+    """Return the address and gateway of the first interface that has both in an interfaces file.
+
+    Raises `Invalid` if there is none.
+    """
     for block in re.split(r"^(?=iface\s)", text, flags=re.MULTILINE):
         found = dict(re.findall(r"^\s+(address|gateway)\s+(\S+)", block, re.MULTILINE))
         if "gateway" in found and "/" in found.get("address", ""):

@@ -7,7 +7,7 @@ Release = tuple[int, int]
 
 
 class Product(StrEnum):
-    """The names in the installer."""
+    """A Proxmox product, by its name in the installer."""
 
     PVE = "pve"
     PBS = "pbs"
@@ -38,9 +38,9 @@ UNSUPPORTED: Release = (0, 0)
 
 
 def installer_release(product: str, release: Release) -> Release:
-    """The release of Proxmox VE whose installer the product has. It can be newer, but never older.
+    """Return the release of Proxmox VE whose installer this release of the product has.
 
-    `UNSUPPORTED` for unknown products and old releases.
+    The real installer can be newer, but never older. Unknown products and old releases give `UNSUPPORTED`.
     """
     if product == Product.PVE:
         return release

@@ -22,6 +22,7 @@ def parse_subscription_key(text: str) -> str:
 
 
 def parse_path(text: str) -> str:
+    """Validate the absolute path of a directory. Raises `Invalid` for `..` and unusual characters."""
     if not re.fullmatch(r"(/[A-Za-z0-9_.-]+)+", text) or "/.." in text:
         raise Invalid(f"{text[:80]!r} is not a directory like /mnt/backup")
     return text
@@ -86,12 +87,13 @@ class Storage:
 
     @property
     def type(self) -> str:
-        """In Proxmox VE."""
+        """The storage type in Proxmox VE: `lvmthin`, `lvm`, `zfspool` or `dir`."""
         if self.vgname is not None:
             return "lvmthin" if self.thinpool is not None else "lvm"
         return "zfspool" if self.pool is not None else "dir"
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield a problem unless exactly one of pool, path and vgname is set. `thinpool` needs vgname."""
         if [self.pool, self.path, self.vgname].count(None) != 2:
             yield (), "needs one of pool, path and vgname"
         if self.thinpool is not None and self.vgname is None:
@@ -139,6 +141,9 @@ class Profile:
     """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the problems of the network, a subscription key without its repository, and too many DNS
+        servers.
+        """
         for path, problem in network_problems(self.network) if self.network is not None else ():
             yield ("network", *path), problem
         if self.subscription_key and self.repositories is Repositories.NO_SUBSCRIPTION:
@@ -147,7 +152,7 @@ class Profile:
             yield ("dns",), "has more than three servers, and the system ignores the others"
 
     def over(self, base: "Profile") -> "Profile":
-        """These settings, and those of `base` where this profile has none."""
+        """Return a profile with these settings, and those of `base` where this one has none."""
         own = {name: value for name, value in attrs.asdict(self, recurse=False).items() if value is not None}
         return attrs.evolve(base, **own)
 

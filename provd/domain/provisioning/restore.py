@@ -1,4 +1,4 @@
-"""How much of its old system a rebuilt member gets back."""
+"""How much of its old system a rebuilt node gets back."""
 
 from enum import StrEnum
 

@@ -19,7 +19,7 @@ class RootSystem:
     filesystem: str
     raid: str | None
     count: int
-    """Of its disks."""
+    """The number of its disks."""
 
     @classmethod
     def on_one_disk(cls, filesystem: str) -> "RootSystem":
@@ -31,6 +31,7 @@ class RootSystem:
 
     @property
     def label(self) -> str:
+        """The layout as people read it, like `ZFS mirror on 2 disks`."""
         name = "ZFS" if self.filesystem == "zfs" else self.filesystem
         if self.count == 1:
             return f"{name} on one disk"
@@ -41,27 +42,31 @@ class RootSystem:
 class Proposal:
     system: RootSystem
     disks: Sequence[Disk]
-    """Only blank ones. Empty: an operator has to choose."""
+    """The blank disks to install on. Empty: an operator has to choose."""
     reason: str = ""
-    """Sentences about the members. Empty: `system` is the configured one."""
+    """Sentences about the other nodes. Empty: `system` is the configured one."""
 
 
 def choices(configured: RootSystem, inspection: Inspection) -> list[RootSystem]:
-    found = []
+    """Return the layouts to offer: each file system on one disk, possible mirrors, and the configured one."""
+    systems = []
     for filesystem, levels in RAIDS.items():
-        found.append(RootSystem.on_one_disk(filesystem))
+        systems.append(RootSystem.on_one_disk(filesystem))
         if MIRROR in levels and len(inspection.disks) > 1:
-            found.append(RootSystem.mirrored(filesystem))
-    return found if configured in found else [*found, configured]
+            systems.append(RootSystem.mirrored(filesystem))
+    return systems if configured in systems else [*systems, configured]
 
 
-def propose(configured: RootSystem, members: Sequence[Layout], inspection: Inspection) -> Proposal:
-    """What most of `members` have, with a mirror for any redundant RAID. Without them, `configured`."""
-    known = [one for one in members if one.filesystem]
+def propose(configured: RootSystem, layouts: Sequence[Layout], inspection: Inspection) -> Proposal:
+    """Propose the file system that most other nodes have, and blank disks for it.
+
+    Any redundant RAID becomes a mirror. Without known layouts, the proposal is `configured`.
+    """
+    known = [layout for layout in layouts if layout.filesystem]
     if not known:
         return Proposal(configured, inspection.proposal(configured.count))
-    [(filesystem, count)] = Counter(str(one.filesystem) for one in known).most_common(1)
-    redundant = sum(one.filesystem == filesystem and one.raid not in (None, SINGLE) for one in known)
+    [(filesystem, count)] = Counter(str(layout.filesystem) for layout in known).most_common(1)
+    redundant = sum(layout.filesystem == filesystem and layout.raid not in (None, SINGLE) for layout in known)
     single = RootSystem.on_one_disk(filesystem)
     reason = f"{'The' if count == len(known) else 'Most'} other nodes use {filesystem}"
     if count * 2 <= len(known):

@@ -12,7 +12,7 @@ from provd.domain.provisioning.layout import Layout
 
 DISK_GIB = 16
 MOST_DISKS = 5
-"""A virtual machine has six SATA ports, and the data disk needs one."""
+"""The most system disks of a test. A virtual machine has six SATA ports, and the data disk needs one."""
 DATA_BYTES = 32 << 20
 LONGEST_KEEP_MINUTES = 24 * 60
 
@@ -38,11 +38,12 @@ class Model:
 
     @property
     def firmware(self) -> str:
+        """The firmware as people read it: `BIOS`, `UEFI` or `UEFI with Secure Boot`."""
         return firmware_words(uefi=self.uefi, secure_boot=self.secure_boot)
 
     @property
     def layout(self) -> str:
-        """`zfs raid1 on 2 disks`"""
+        """The disk layout as people read it, like `zfs raid1 on 2 disks`."""
         disks = "one disk" if self.disks == 1 else f"{self.disks} disks"
         return " ".join(filter(None, [self.filesystem, self.raid, "on", disks]))
 
@@ -52,7 +53,10 @@ def firmware_words(*, uefi: bool, secure_boot: bool) -> str:
 
 
 def disks_for(filesystem: str, raid: str | None, count: int) -> int:
-    """A larger RAID is tested with the fewest disks of its level."""
+    """Return how many system disks the test machine gets for a host with `count` of them.
+
+    A RAID with more than `MOST_DISKS` is tested with the fewest disks of its level.
+    """
     return count if count <= MOST_DISKS else max(RAIDS[filesystem][raid or ""], 2)
 
 
@@ -67,13 +71,14 @@ class Place:
 
     @property
     def network(self) -> str:
+        """The bridge with its VLAN, like `vmbr0, VLAN 40`."""
         return self.bridge if self.vlan is None else f"{self.bridge}, VLAN {self.vlan}"
 
 
 @frozen(kw_only=True)
 class Vm:
     mark: str
-    """It is random, and saved before the machine exists. provd destroys nothing that lacks it."""
+    """A random marker that is saved before the machine exists. provd destroys nothing that lacks it."""
     vmid: int
     name: str
     mac: Mac
@@ -83,7 +88,7 @@ class Vm:
 
     @classmethod
     def of(cls, mark: str) -> "Vm":
-        """`mark` has 32 hexadecimal digits."""
+        """Derive the test machine's ID, name, MAC, UUID and serial number from `mark` (32 hex digits)."""
         more = sha256(mark.encode()).hexdigest()
         return cls(
             mark=mark,
@@ -95,16 +100,18 @@ class Vm:
         )
 
     def system_disks(self, count: int) -> tuple[str, ...]:
+        """Return the serial numbers of the machine's `count` system disks."""
         return tuple(f"{self.serial}S{number}" for number in range(count))
 
     @property
     def data_disk(self) -> str:
+        """The serial number of the machine's data disk."""
         return f"{self.serial}DATA"
 
 
 @frozen(kw_only=True)
 class Selftest:
-    """What the checks have decided."""
+    """The plan of a test installation, as the checks have decided it."""
 
     model: Model
     place: Place
@@ -151,5 +158,5 @@ class SelftestRecord:
 
     @property
     def machine(self) -> str:
-        """`virtual machine 912345678 on pve1`"""
+        """The test machine as people read it, like `virtual machine 912345678 on pve1`."""
         return f"virtual machine {self.test.vm.vmid} on {self.test.place.node}"

@@ -10,9 +10,9 @@ _KEY_TYPE = re.compile(r"[a-z0-9][a-z0-9@.-]{2,63}")
 
 
 def parse_ssh_public_key(text: str) -> str:
-    """An SSH public key, `type base64 comment` as in a .pub file (RFC 4253 §6.6), without options.
+    """Validate an SSH public key, `type base64 comment` as in a .pub file (RFC 4253 §6.6), without options.
 
-    Accepts any type that matches the one inside the key. Extra spaces are removed.
+    Accepts any type that matches the one inside the key. Extra spaces are removed. Raises `Invalid`.
     """
     words = text.split()
     if not text.strip().isprintable() or len(text) > 16_384:
@@ -32,7 +32,7 @@ def parse_ssh_public_key(text: str) -> str:
 
 
 def _ssh_strings(blob: bytes) -> list[bytes]:
-    """The strings (RFC 4251 §5) in `blob`; empty if it is malformed."""
+    """Split `blob` into its length-prefixed strings (RFC 4251 §5). The list is empty if it is malformed."""
     strings = []
     while blob:
         end = 4 + int.from_bytes(blob[:4], "big")

@@ -47,6 +47,7 @@ class PendingUndo:
     job: RemovedJob | None = None
 
     def __str__(self) -> str:
+        """Return a sentence that lists what an unfinished failback has not undone."""
         parts = [f"HA ignores {sid}" for sid, _ in self.services]
         parts += [f"guest {vmid} may be off" for vmid in self.clients]
         parts += [f"the replication job {self.job.id} is removed"] if self.job else []
@@ -78,13 +79,20 @@ class RescuedGuest:
 
     @property
     def taken_along(self) -> set[str]:
-        """The names that it found on its target without a copy, so they can be on a share."""
-        return {it.name for it in self.volumes if self.data_at is None and it.key not in dict(self.left)}
+        """The names of the volumes that the guest kept without a backup or replica, so they can be on a
+        share.
+        """
+        return {
+            volume.name
+            for volume in self.volumes
+            if self.data_at is None and volume.key not in dict(self.left)
+        }
 
     def with_name(self, old: str, new: str) -> "RescuedGuest":
-        """One of its old volumes was renamed."""
+        """Return the record with the volume `old` renamed to `new`, in its volumes and configuration."""
 
         def changed(lines: Iterable[Line]) -> tuple[Line, ...]:
+            """Return the configuration lines with the new name of the volume in place of the old one."""
             name = re.compile(rf"(?<![^,=]){re.escape(old)}(?![^,])")
             return tuple((key, new.join(name.split(value))) for key, value in lines)
 
@@ -92,10 +100,13 @@ class RescuedGuest:
             self,
             settings=dict(changed(self.settings.items())),
             left=changed(self.left),
-            volumes=tuple(evolve(one, name=new) if one.name == old else one for one in self.volumes),
+            volumes=tuple(
+                evolve(volume, name=new) if volume.name == old else volume for volume in self.volumes
+            ),
         )
 
     def spares(self, volumes: Iterable[OldVolume]) -> list["Spare"]:
+        """Return a `Spare` for each of these old volumes, with the guest's record reduced to its rescue."""
         past = RescuedGuest(
             vmid=self.vmid,
             kind=self.kind,
@@ -104,7 +115,7 @@ class RescuedGuest:
             data_at=self.data_at,
             settings=self.settings,
         )
-        return [Spare(guest=past, volume=one) for one in volumes]
+        return [Spare(guest=past, volume=volume) for volume in volumes]
 
 
 @frozen(kw_only=True)

@@ -9,6 +9,6 @@ class Revival:
 
     cluster: str
     snapshot_id: int
-    """The one with the newest /etc/pve. It can be of another host."""
+    """The configuration backup with the newest /etc/pve. It can be of another host."""
     others: dict[str, str]
     """The addresses of the other nodes, by name. None of them may answer."""

@@ -9,7 +9,7 @@ from provd.domain.hosts import OperationId
 
 @frozen(kw_only=True)
 class Move:
-    """It is prepared, and the new system has not joined yet."""
+    """A move that is prepared, and whose new system has not joined yet."""
 
     prepared_by: OperationId
     off_at: datetime
@@ -18,6 +18,7 @@ class Move:
 
 
 def way_back(name: str) -> str:
+    """Return the advice on how to cancel the prepared move of the node `name`."""
     return (
         "Until you start the replacement, you can go back: start the node from its old disk, and run "
         f"`provd host move {name} --back`."
@@ -25,10 +26,12 @@ def way_back(name: str) -> str:
 
 
 def prepare_again(name: str) -> str:
+    """Return the advice to cancel the move while the node runs from its old disk, and to prepare it again."""
     return f"While it runs from its old disk, use `provd host move {name} --back`. You can then move it anew."
 
 
 def next_steps(name: str) -> list[str]:
+    """Return the instructions for the owner after the node was shut down for its move."""
     return [
         f"{name} was shut down for its move.",
         "When its power is off, take the old system disk out and keep it. Put the new one in, or move the "

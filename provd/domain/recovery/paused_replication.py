@@ -11,7 +11,10 @@ from provd.domain.recovery.failback import Line
 from provd.domain.text.wording import listed
 
 REPLICATION_SNAPSHOT = "__replicate_"
-"""A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
+"""The prefix of replication snapshots.
+
+A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job.
+"""
 
 MAY_STAY_OFF = "`provd status` says if a node has to stay off"
 """It follows the advice to start a node in messages that do not know whether a job points at that node."""
@@ -84,14 +87,14 @@ class PausedReplication:
     settings: dict[str, str]
     """Its configuration before the pause. That identifies it, and the slots of its old volumes."""
     nodes: tuple[str, ...] = ()
-    """The ends of its jobs."""
+    """The source and target nodes of its jobs."""
     jobs: tuple[PausedJob, ...] = ()
     listed_by: str = ""
     """A host that has the unfinished step but no copy, because neither end of a job is a host."""
 
     @property
     def warning(self) -> str:
-        """What an owner has to know who takes the cluster away from provd."""
+        """The warning that the replication stays paused, for an owner who disconnects the cluster."""
         jobs = listed([f"{job.id} to {job.target}" for job in self.jobs])
         return (
             f"The replication of guest {self.vmid} stays paused ({jobs}) until you connect again. A job that "
@@ -102,6 +105,7 @@ class PausedReplication:
         return next((job for job in self.jobs if job.id == job_id), None)
 
     def with_job(self, job: PausedJob) -> Self:
+        """Return the record with this job added, in place of any with the same ID."""
         return evolve(self, jobs=(*self.without_job(job.id).jobs, job))
 
     def without_job(self, job_id: str) -> Self:

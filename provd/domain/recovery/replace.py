@@ -1,4 +1,4 @@
-"""What an operator has decided about the replacement of a dead member."""
+"""What an operator has decided about the replacement of a dead node."""
 
 from collections.abc import Collection, Mapping, Sequence
 
@@ -35,7 +35,7 @@ class NewMachine:
     mac: Mac
     identity: HostIdentity
     cards: tuple[Link, ...]
-    """Its cards with the old names that they take."""
+    """Its NICs with the old names that they take."""
 
 
 @frozen(kw_only=True)
@@ -53,7 +53,7 @@ class Replacement:
     """The public SSH key of root on the old system, without type and comment."""
     restores: tuple[GuestRestore, ...] = ()
     servers: tuple[Server, ...] = ()
-    """The roles of the guests that have died with the member."""
+    """The roles of the guests that have died with the node."""
     starts: tuple[int, ...] = ()
     """Those of them that provd starts, in order."""
     revival: Revival | None = None
@@ -76,9 +76,9 @@ class FormerHost:
     identity: HostIdentity
     memory_mib: int | None
     options: str
-    """As the store has them."""
+    """The host's options, as the store has them."""
     cards: dict[str, str] | None
-    """Of the pinned snapshot."""
+    """The NIC names of the pinned configuration backup."""
     leftovers: tuple[str, ...]
     system: FormerSystem | None = None
     """Only if a system that the owner has installed takes its place."""
@@ -87,38 +87,44 @@ class FormerHost:
 def propose_cards(
     old: Sequence[Link], used: Collection[str], new: Sequence[Link], boot: Link
 ) -> Mapping[str, Mac]:
-    """Which new card takes each old name. `boot` pairs the new boot card with the name that it should get.
+    """Propose which new NIC takes each old interface name, as MAC addresses by name.
 
-    A card that has moved along keeps its name. The others go by their own name, then by their order.
+    `boot` pairs the new boot NIC with the name that it should get. A NIC that has moved along keeps its name.
+    The others go by their own name, then by their order.
     """
-    wired = sorted((one for one in new if not one.name.startswith("wl")), key=lambda one: one.name)
-    names = sorted((one.name for one in old), key=lambda name: (name not in used, name))
+    wired = sorted((nic for nic in new if not nic.name.startswith("wl")), key=lambda nic: nic.name)
+    names = sorted((nic.name for nic in old), key=lambda name: (name not in used, name))
     candidates = [
-        *(one for one in old if any(one.mac == card.mac for card in new)),
+        *(former for former in old if any(former.mac == nic.mac for nic in new)),
         boot,
         *wired,
-        *(Link(name, card.mac) for name in names for card in wired),
+        *(Link(name, nic.mac) for name in names for nic in wired),
     ]
-    found: dict[str, Mac] = {}
-    for one in candidates:
-        # A spare name must not take the card that a used one needs.
-        is_free = one.name in names and one.name not in found and one.mac not in found.values()
-        left = sum(card.mac not in found.values() for card in wired)
-        needed = sum(name in used and name not in found for name in names)
-        if is_free and (one.name in used or one == boot or left > needed):
-            found[one.name] = one.mac
-    return {name: found[name] for name in sorted(found)}
+    macs: dict[str, Mac] = {}
+    for candidate in candidates:
+        # A spare name must not take the NIC that a used one needs.
+        is_free = (
+            candidate.name in names and candidate.name not in macs and candidate.mac not in macs.values()
+        )
+        left = sum(nic.mac not in macs.values() for nic in wired)
+        needed = sum(name in used and name not in macs for name in names)
+        if is_free and (candidate.name in used or candidate == boot or left > needed):
+            macs[candidate.name] = candidate.mac
+    return {name: macs[name] for name in sorted(macs)}
 
 
 def check_cards(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequence[Link] | None) -> None:
-    """Raises `Invalid` for a mapping that cannot work. `new` is None if the cards are unknown."""
-    names, macs = [one.name for one in old], list(cards.values())
+    """Raise `Invalid` if the mapping of old names to new NICs has an unknown name or NIC, or a NIC twice.
+
+    `new` is None if the NICs of the new machine are unknown.
+    """
+    names, macs = [nic.name for nic in old], list(cards.values())
     for name, mac in cards.items():
         if name not in names:
             known = ", ".join(sorted(names)) or "none"
             raise Invalid(f"the old system had no network card {name[:40]!r}. It had: {known}", "cards")
         if macs.count(mac) > 1:
             raise Invalid(f"the network card {mac} can take only one name", "cards")
-        if new is not None and all(one.mac != mac for one in new):
-            known = ", ".join(one.described for one in new)
+        if new is not None and all(nic.mac != mac for nic in new):
+            known = ", ".join(nic.described for nic in new)
             raise Invalid(f"the new machine has no network card {mac}. It has: {known}", "cards")

@@ -39,7 +39,8 @@ class RescueRequest:
     """In a cluster of two, the survivor may decide alone."""
 
     def choice(self, vmid: int) -> GuestChoice:
-        return next((one for one in self.guests if one.vmid == vmid), GuestChoice(vmid=vmid))
+        """Return the owner's choices for this guest, or the defaults if there are none."""
+        return next((guest for guest in self.guests if guest.vmid == vmid), GuestChoice(vmid=vmid))
 
 
 class Source(StrEnum):
@@ -70,6 +71,8 @@ class Verdict(StrEnum):
 
 @frozen
 class Loss:
+    """A volume, device or setting without which a guest would be rescued."""
+
     key: str
     """Of its configuration, like `mp0` or `usb0`."""
     reason: str
@@ -106,7 +109,7 @@ class PlannedGuest:
     losses: tuple[Loss, ...] = ()
     """What it comes without."""
     storages: Mapping[str, str] = field(factory=dict)
-    """For each restored volume, by its key."""
+    """The storage for each restored volume, by its key."""
     after: tuple[int, ...] = ()
     """The guests that serve its disks or its backup."""
     starts: bool = False
@@ -117,19 +120,23 @@ class PlannedGuest:
     targets: tuple[str, ...] = ()
     """The nodes that could take it."""
     backups: tuple[BackupChoice, ...] = ()
-    """The newest comes first. provd opens one only when it is chosen."""
+    """The backups to choose from, the newest first. provd opens one only when it is chosen."""
 
     @property
     def stays_behind(self) -> bool:
-        """Although the owner has not left it out."""
+        """Whether the guest is not rescued, because it cannot be or needs consent, and not because it is left
+        out.
+        """
         return self.verdict in (Verdict.NEEDS_CONSENT, Verdict.CANNOT_COME)
 
     @property
     def has_real_loss(self) -> bool:
+        """Whether the guest would lose more than an ejected CD image."""
         return bool(real_losses(self.losses))
 
     @property
     def why_it_stays(self) -> str:
+        """Sentences that say why the guest is not rescued, and what the owner can do."""
         if self.verdict is Verdict.CANNOT_COME:
             return f"{self.message} {self.advice}"
         losses = " and ".join(f"{loss.key} ({loss.reason})" for loss in real_losses(self.losses))
@@ -152,26 +159,30 @@ class RescuePlan:
 
     @property
     def is_blocked(self) -> bool:
-        return any(one.blocks for one in self.checks)
+        return any(check.blocks for check in self.checks)
 
     @property
     def has_work(self) -> bool:
+        """Whether the rescue would lower the expected votes, or bring up any guest."""
         return self.lowers_votes or bool(self.orders().guests)
 
     def orders(self) -> GuestOrders:
+        """Return the orders that carry out the plan, for each guest that has a source and does not stay
+        behind.
+        """
         guests = tuple(
             GuestOrder(
-                vmid=one.vmid,
-                action=_ACTIONS[one.source],
-                backup=one.backup,
-                start=one.starts,
-                without=tuple(loss.key for loss in one.losses),
-                target=one.target,
-                storages=one.storages,
-                after=one.after,
+                vmid=guest.vmid,
+                action=_ACTIONS[guest.source],
+                backup=guest.backup,
+                start=guest.starts,
+                without=tuple(loss.key for loss in guest.losses),
+                target=guest.target,
+                storages=guest.storages,
+                after=guest.after,
             )
-            for one in self.guests
-            if not one.stays_behind and one.source is not None
+            for guest in self.guests
+            if not guest.stays_behind and guest.source is not None
         )
         return GuestOrders(
             guests=guests,
@@ -180,16 +191,16 @@ class RescuePlan:
         )
 
     def accepted(self) -> tuple[GuestChoice, ...]:
-        """The choices that confirm this plan: its targets, storages and backups, and exactly its losses."""
+        """Return the choices that confirm this plan: targets, storages, backups and exactly its losses."""
         return tuple(
             GuestChoice(
-                vmid=one.vmid,
-                target=one.target,
-                backup=one.backup,
-                without=tuple(loss.key for loss in one.losses),
-                storages=one.storages,
-                overcommit=self.request.choice(one.vmid).overcommit,
+                vmid=guest.vmid,
+                target=guest.target,
+                backup=guest.backup,
+                without=tuple(loss.key for loss in guest.losses),
+                storages=guest.storages,
+                overcommit=self.request.choice(guest.vmid).overcommit,
             )
-            for one in self.guests
-            if one.target
+            for guest in self.guests
+            if guest.target
         )

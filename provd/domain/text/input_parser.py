@@ -56,19 +56,19 @@ class InputErrors(Exception):
         self.found = found
 
     def __str__(self) -> str:
-        """The first problem."""
+        """Return the first problem, with the path of its key."""
         path, reason = self.found[0]
         return f"{show_path(path)}: {reason}" if path else reason
 
 
 def show_path(path: KeyPath) -> str:
-    """`server.allowed_hosts[1]`"""
+    """Format the path of a key, like `server.allowed_hosts[1]`."""
     names = "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in path)
     return one_line(names.removeprefix("."), 80)
 
 
 def parse(kind: type[T], value: object, parser: cattrs.Converter) -> T:
-    """Raise `InputErrors`, and nothing else."""
+    """Convert a plain value into an instance of `kind`. Raises `InputErrors`, and nothing else."""
     try:
         return parser.structure(value, kind)
     except (cattrs.BaseValidationError, Invalid, ValueError) as exc:
@@ -76,9 +76,10 @@ def parse(kind: type[T], value: object, parser: cattrs.Converter) -> T:
 
 
 def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) -> cattrs.Converter:
-    """`strict`: unknown keys and empty texts are errors. Machines may send more than provd knows.
+    """Return a cattrs converter that validates plain values and builds provd's types from them.
 
-    A key whose value is one of `not_given` counts as absent. `stored`: an IPv6 address may have any zone,
+    With `strict`, unknown keys and empty texts are errors. Machines may send more than provd knows. A key
+    whose value is one of `not_given` counts as absent. With `stored`, an IPv6 address may have any zone,
     because older versions saved it unchecked.
     """
     parser = cattrs.Converter(forbid_extra_keys=strict, detailed_validation=True)
@@ -86,6 +87,7 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
     check: Callable[[Any], Any] = (lambda value: value) if stored else check_zone
 
     def parse_text(value: object, kind: type[str]) -> str:
+        """Validate a text, and convert it to a member if `kind` is a string enumeration."""
         return one_of(kind)(text(value)) if issubclass(kind, StrEnum) else text(value)
 
     parser.register_structure_hook(str, parse_text)
@@ -114,6 +116,7 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
 
 
 def written_text(value: object, *, prose: bool = False) -> str:
+    """Validate a text that a person wrote: one printable line that is not empty. Raises `Invalid`."""
     if isinstance(value, bool | int | float):
         found = "a boolean (true or false)" if isinstance(value, bool) else "a number"
         raise Invalid(f"must be text, not {found}: put it in quotes")
@@ -123,6 +126,7 @@ def written_text(value: object, *, prose: bool = False) -> str:
 
 
 def sent_text(value: object) -> str:
+    """Validate a text that a machine sent: a string of at most `MAX_TEXT` characters. Raises `Invalid`."""
     if not isinstance(value, str):
         raise Invalid("must be text")
     if len(value) > MAX_TEXT:
@@ -131,19 +135,24 @@ def sent_text(value: object) -> str:
 
 
 def whole_number(value: object, _: object = int) -> int:
+    """Return the value if it is an integer and no boolean, or raise `Invalid`."""
     if isinstance(value, bool) or not isinstance(value, int):
         raise Invalid("must be a whole number")
     return value
 
 
 def boolean(value: object, _: object = bool) -> bool:
+    """Return the value if it is a boolean, or raise `Invalid`."""
     if not isinstance(value, bool):
         raise Invalid("must be true or false")
     return value
 
 
 def check_zone(value: T) -> T:
-    """`ipaddress` accepts any text after the % of an IPv6 address."""
+    """Return the value, but raise `Invalid` for an IPv6 address whose zone is no interface name.
+
+    `ipaddress` accepts any text after the % of an IPv6 address.
+    """
     zone = value.scope_id if isinstance(value, IPv6Address) else None
     if zone is not None and not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,14}", zone):
         raise Invalid(f"{zone[:40]!r} after % is not the name of an interface, as in fe80::1%eno1")
@@ -151,6 +160,7 @@ def check_zone(value: T) -> T:
 
 
 def address_with_prefix(text: str) -> IPInterface:
+    """Parse an IP address with its prefix length. Raises `Invalid` if the prefix length is missing."""
     if "/" not in text:
         # The installer reads a bare address as a /32, and the host is unreachable.
         raise Invalid(f"{text[:60]!r} needs its prefix length, as in 192.168.1.21/24")
@@ -161,11 +171,18 @@ def address_with_prefix(text: str) -> IPInterface:
 
 
 def class_hook(kind: type[Any], parser: cattrs.Converter, *, not_given: Values, **overrides: Any) -> Any:
-    """`overrides` are `cattrs.override` by field, for rules that the class does not state."""
+    """Return the cattrs hook that builds an attrs class from a mapping, and runs its `validation_errors`.
+
+    `overrides` are `cattrs.override` by field, for rules that the class does not state.
+    """
     known = {key_of(attribute) for attribute in attrs.fields(kind)}
     structure = make_dict_structure_fn(kind, parser, **overrides)
 
     def hook(value: object, _: object) -> Any:
+        """Build and validate the instance from a mapping.
+
+        A boolean stands for its key `enabled`, if it has one.
+        """
         if isinstance(value, bool) and "enabled" in known:  # `https: off`
             value = {"enabled": value}
         if not isinstance(value, dict):
@@ -181,24 +198,28 @@ def class_hook(kind: type[Any], parser: cattrs.Converter, *, not_given: Values, 
 
 
 def has_origin(origin: object) -> Callable[[Any], bool]:
+    """Return a predicate for whether a generic type has this origin, like `Mapping`."""
     return lambda kind: get_origin(kind) is origin
 
 
 def is_list(kind: object) -> bool:
+    """Whether the type is `tuple[X, ...]`, which a document writes as a list."""
     return get_origin(kind) is tuple and get_args(kind)[-1] is ...
 
 
 def function_of(annotated: Any) -> Any:
+    """Return the parser function in the metadata of an `Annotated` type, or None."""
     return next(filter(callable, annotated.__metadata__), None)
 
 
 def accepted_by(annotated: Any) -> Any:
-    """The type that a document has for an `Annotated` type."""
+    """Return the type that an `Annotated` field accepts: its parser's input, or else the base type."""
     function = function_of(annotated)
     return annotated.__origin__ if function is None else next(iter(get_type_hints(function).values()))
 
 
 def annotated_hook(kind: Any, parser: cattrs.Converter, *, check: Callable[[Any], Any]) -> Any:
+    """Return the cattrs hook for an `Annotated` type, which applies its parser function and `check`."""
     function, accepted = function_of(kind), accepted_by(kind)
     structure = parser.get_structure_hook(accepted)
     if function is None:
@@ -207,26 +228,33 @@ def annotated_hook(kind: Any, parser: cattrs.Converter, *, check: Callable[[Any]
 
 
 def list_hook(kind: Any, parser: cattrs.Converter) -> Any:
+    """Return the cattrs hook that builds a tuple from a list of at most `MAX_ITEMS` items."""
     return limited(list, "must be a list", homogenous_tuple_structure_factory(kind, parser))
 
 
 def mapping_hook(kind: Any, parser: cattrs.Converter) -> Any:
+    """Return the cattrs hook for a mapping of at most `MAX_ITEMS` items."""
     return limited(dict, NO_MAPPING, mapping_structure_factory(kind, parser))
 
 
 def is_choice(kind: object) -> bool:
+    """Whether the type is a union of attrs classes."""
     return get_origin(kind) in (Union, UnionType) and all(map(attrs.has, get_args(kind)))
 
 
 def choice_hook(kind: Any, parser: cattrs.Converter) -> Any:
-    """For classes whose first `Literal` field has the same name and tells them apart."""
+    """Return the cattrs hook for a union of classes, which picks the class by a key like `driver`.
+
+    The first `Literal` field has the same name in all classes, and tells them apart.
+    """
     tags = {}
-    for one in get_args(kind):
-        tag = next(attribute for attribute in attrs.fields(one) if get_origin(attribute.type) is Literal)
-        tags[tag.default] = parser.get_structure_hook(one), one
+    for option in get_args(kind):
+        tag = next(attribute for attribute in attrs.fields(option) if get_origin(attribute.type) is Literal)
+        tags[tag.default] = parser.get_structure_hook(option), option
     key = tag.name
 
     def hook(value: object, _: object) -> Any:
+        """Build the class that the mapping's tag selects. Raises an error for an unknown tag."""
         if not isinstance(value, dict):
             raise Invalid(NO_MAPPING)
         if value.get(key) not in list(tags):
@@ -238,7 +266,10 @@ def choice_hook(kind: Any, parser: cattrs.Converter) -> Any:
 
 
 def literal_hook(kind: Any) -> Any:
+    """Return the cattrs hook that only accepts the values of a `Literal` type."""
+
     def hook(value: object, _: object) -> object:
+        """Return the value if the `Literal` type allows it, or raise `Invalid`."""
         if value not in get_args(kind):
             raise Invalid(f"must be one of {', '.join(get_args(kind))}")
         return value
@@ -247,7 +278,10 @@ def literal_hook(kind: Any) -> Any:
 
 
 def limited(accepted: type[list[Any]] | type[dict[Any, Any]], problem: str, structure: Any) -> Any:
+    """Wrap a cattrs hook so that it rejects values of another type, or with more than `MAX_ITEMS` items."""
+
     def hook(value: Any, kind: object) -> Any:
+        """Convert the list or mapping. Raises `Invalid` if it has the wrong type or too many items."""
         if not isinstance(value, accepted):
             raise Invalid(problem)
         if len(value) > MAX_ITEMS:
@@ -261,7 +295,10 @@ def limited(accepted: type[list[Any]] | type[dict[Any, Any]], problem: str, stru
 
 
 def errors_in(exc: Exception, path: KeyPath) -> Iterator[Problem]:
-    """The problems inside an error of cattrs. Anything unforeseen is a bug and is raised."""
+    """Yield the key path and reason of each problem in an error of cattrs.
+
+    Anything unforeseen is a bug and is raised.
+    """
     match exc:
         case cattrs.ClassValidationError() | cattrs.IterableValidationError():
             noted, others = exc.group_exceptions()
@@ -290,7 +327,7 @@ def errors_in(exc: Exception, path: KeyPath) -> Iterator[Problem]:
 
 
 def key_of(attribute: "attrs.Attribute[Any]") -> str:
-    """The name of a field in the document; empty where it is not a key."""
+    """Return the name of a field in the document. Empty: the field is not a key."""
     for note in getattr(attribute.type, "__metadata__", ()):
         if isinstance(note, type(NOT_A_KEY)):
             return "" if note.omit else note.rename or attribute.name

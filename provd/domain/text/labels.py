@@ -8,7 +8,7 @@ STATES: dict[str, str] = {
     State.FIRST_BOOT: "setting up",
     "maintenance": "in maintenance",
 }
-"""Of hosts, and of the health of nodes."""
+"""The labels for the states of hosts, and for the health of nodes."""
 
 CHECKS = {
     "leftovers": "unfinished",
@@ -22,13 +22,18 @@ CHECKS = {
 
 
 def state_words(state: str) -> str:
+    """Return the label that people read for a state, or the state itself if it has none."""
     return STATES.get(state, state)
 
 
 def check_words(name: str) -> str:
+    """Return the label that people read for the name of a check, or the name itself if it has none."""
     return CHECKS.get(name, name)
 
 
 def source_label(name: str) -> str:
-    """`settings-12` for `snapshot-12`. The API accepts both."""
+    """Return the name of a configuration backup as people read it: `settings-12` for `snapshot-12`.
+
+    The API accepts both.
+    """
     return name.replace("snapshot", "settings")

@@ -7,9 +7,13 @@ from provd.domain.errors import Invalid
 
 
 def matching(pattern: str, what: str) -> Callable[[str], str]:
-    """Accepts text that matches the whole `pattern`. `what` describes it in the error."""
+    """Return a parser that only accepts text that matches the whole `pattern`.
+
+    `what` describes the expected text in the error.
+    """
 
     def parse(text: str) -> str:
+        """Return the text if it matches the pattern, or raise `Invalid`."""
         if re.fullmatch(pattern, text) is None:
             raise Invalid(f"{text[:80]!r} is not {what}")
         return text

@@ -15,7 +15,10 @@ RULE = "must be one line of printable text"
 
 
 def printable(text: str, *, prose: bool = False) -> str:
-    """Raises `Invalid` without quoting the text, which may be a secret."""
+    """Return the text if it is one printable line that is not empty.
+
+    Raises `Invalid` without quoting the text, which may be a secret.
+    """
     if not text:
         raise Invalid(f"{RULE}, but is empty")
     if not text.isprintable():
@@ -26,8 +29,10 @@ def printable(text: str, *, prose: bool = False) -> str:
 
 
 def fits_prose(char: str) -> bool:
+    """Whether the character is allowed in prose: it is a joiner, or no control or format character."""
     return char in JOINERS or unicodedata.category(char) not in UNSEEN
 
 
 def name_of(char: str) -> str:
+    """Name a character for an error message, like `a tab`, or by its code point and Unicode name."""
     return CONTROLS.get(char) or f"the character U+{ord(char):04X} {unicodedata.name(char, '')}".strip()

@@ -18,14 +18,17 @@ class Secret:
 
     @classmethod
     def random(cls) -> "Secret":
-        """256 random bits as 43 characters that are safe in URLs."""
+        """Return a new secret of 256 random bits, as 43 characters that are safe in URLs."""
         return cls(secrets.token_urlsafe(32))
 
     def reveal(self) -> str:
         return self._text
 
     def digest(self) -> bytes:
-        """The hash of a token in the database. 256 random bits need neither a salt nor a slow hash."""
+        """Return the hash under which the database stores a token.
+
+        256 random bits need neither a salt nor a slow hash.
+        """
         # Clients can send text that UTF-8 cannot encode.
         return blake2b(self._text.encode("utf-8", "surrogateescape"), digest_size=32).digest()
 
@@ -41,7 +44,7 @@ class Secret:
         return bool(self._text)
 
     def __eq__(self, other: object) -> bool:
-        """Compares in constant time."""
+        """Compare two secrets in constant time."""
         if not isinstance(other, Secret):
             return NotImplemented
         return hmac.compare_digest(self._text.encode(), other._text.encode())

@@ -18,7 +18,7 @@ MAX_MARKS = 40_000
 a machine with forty disks, has fewer than 25,000."""
 
 MAX_DIGITS = 19
-"""Of a signed 64-bit integer, the largest that the database can store."""
+"""The digits of a signed 64-bit integer, the largest that the database can store."""
 
 UNSEEN = frozenset({"Cc", "Cf", "Cs", "Zl", "Zp"})
 """Unicode categories that move the cursor, reverse the text or cannot be encoded: controls, format characters
@@ -71,12 +71,14 @@ def one_line(text: str, limit: int = 200) -> str:
 
 
 def _visible(char: str) -> str:
+    """Return the character, or its escape sequence if it is a control or invisible character."""
     if unicodedata.category(char) in UNSEEN:
         return char.encode("unicode_escape").decode()
     return char
 
 
 def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """Build a JSON object from its pairs. Raises `BadDocument` for a repeated name."""
     made = dict(pairs)
     if len(made) != len(pairs):
         raise BadDocument("an object in the body has the same name twice")
@@ -84,7 +86,10 @@ def _build_object(pairs: list[tuple[str, object]]) -> dict[str, object]:
 
 
 def _check_depth(text: str, max_depth: int) -> None:
-    """Check before parsing: CPython's parser recurses, and can raise `RecursionError`."""
+    """Raise `BadDocument` if the JSON text is nested deeper than `max_depth`.
+
+    This runs before parsing, because CPython's parser recurses and can raise `RecursionError`.
+    """
     depth = 0
     for token in _STRING_OR_BRACKET.finditer(text):
         if token[0] in ("[", "{"):
@@ -96,12 +101,14 @@ def _check_depth(text: str, max_depth: int) -> None:
 
 
 def _parse_int(digits: str) -> int:
+    """Parse a JSON integer. Raises `BadDocument` if it has more than `MAX_DIGITS` digits."""
     if len(digits.lstrip("-")) > MAX_DIGITS:
         raise BadDocument(f"the body has an integer of more than {MAX_DIGITS} digits")
     return int(digits)
 
 
 def _parse_float(digits: str) -> float:
+    """Parse a JSON number. Raises `BadDocument` if it overflows to infinity."""
     value = float(digits)
     if isinf(value):
         raise BadDocument("the body has a number that is too big")
@@ -109,11 +116,12 @@ def _parse_float(digits: str) -> float:
 
 
 def _refuse_constant(name: str) -> NoReturn:
+    """Raise `BadDocument` for NaN or an infinity, which JSON does not allow."""
     raise BadDocument(f"the body has {name}, which is not JSON")
 
 
 def _strings(value: object) -> Iterator[str]:
-    """Every string in the value, names included."""
+    """Yield every string in a JSON value, including the names in objects."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, dict):

@@ -7,32 +7,34 @@ UNITS = ((1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"))
 
 
 def capitalized(sentence: str) -> str:
-    """With a capital letter at the start, unless it begins with a name like pve3 or provd."""
+    """Return the sentence with a capital first letter, unless it begins with a name like pve3 or provd."""
     is_name = sentence.startswith("provd") or any(letter.isdigit() for letter in sentence.partition(" ")[0])
     return sentence if is_name else sentence[:1].upper() + sentence[1:]
 
 
 def size(count: int) -> str:
-    """`275 KiB`, `1.7 GiB`."""
+    """Format a number of bytes, like `275 KiB` or `1.7 GiB`."""
     unit, name = next(((unit, name) for unit, name in UNITS if count >= unit), (1, "bytes"))
     return f"{count / unit:.3g} {name}" if count < 1000 * unit else f"{count // unit} {name}"
 
 
 def release(numbers: tuple[int, ...]) -> str:
-    """`9.2` for (9, 2)."""
+    """Format a release, like `9.2` for (9, 2)."""
     return ".".join(map(str, numbers))
 
 
 def guest_label(vmid: int, name: str) -> str:
+    """Return a guest's ID and name, like `100 web`."""
     return f"{vmid} {name}".rstrip()
 
 
 def age(moment: datetime, at: datetime) -> str:
-    """Of a copy, in whole minutes and at least one."""
+    """Format the time from `moment` to `at` as a duration, rounded to minutes and at least one."""
     return duration(max(1, round((at - moment).total_seconds() / 60)) * 60)
 
 
 def duration(seconds: float) -> str:
+    """Format seconds for people, like `40 s`, `3 min 5 s`, `9 h` or `4 days`."""
     if seconds >= 2 * 3600:
         hours = round(seconds / 3600)
         return f"{hours} h" if hours < 48 else f"{round(hours / 24)} days"
@@ -41,18 +43,18 @@ def duration(seconds: float) -> str:
 
 
 def ending(outcome: str | None, detail: str) -> str:
-    """Like `done`, `failed: no answer` or `cancelled by anna`."""
+    """Combine an outcome with its detail, like `done`, `failed: no answer` or `cancelled by anna`."""
     return detail if detail.startswith(f"{outcome} by ") else ": ".join(filter(None, [outcome, detail]))
 
 
 def listed(names: Collection[str], most: int = 6) -> str:
-    """`a, b and 3 more`"""
+    """Join up to `most` names with commas and count the rest, like `a, b and 3 more`."""
     shown = list(names)[:most]
     rest = len(names) - len(shown)
     return ", ".join(shown) + (f" and {rest} more" if rest else "")
 
 
 def counted(items: Sized | int, noun: str) -> str:
-    """`1 guest`, `2 guests`."""
+    """Return the count with the noun in singular or plural, like `1 guest` or `2 guests`."""
     number = items if isinstance(items, int) else len(items)
     return f"{number} {noun}" if number == 1 else f"{number} {noun}s"

@@ -1,4 +1,4 @@
-"""The installed kernels of a member, and which of them it no longer needs."""
+"""The installed kernels of a node, and which of them it no longer needs."""
 
 from collections.abc import Iterable
 from functools import cmp_to_key
@@ -8,19 +8,22 @@ from attrs import frozen
 from provd.domain.updates.versions import is_older
 
 NEWEST_KEPT = 2
-"""proxmox-boot-tool has as many in its menu."""
+"""How many of the newest kernels stay. proxmox-boot-tool has as many in its menu."""
 
 
 def oldest_first(releases: Iterable[str]) -> list[str]:
-    def compare(one: str, other: str) -> int:
-        return is_older(other, one) - is_older(one, other)
+    """Sort kernel releases by Debian's version order, the oldest first."""
+
+    def compare(release: str, other: str) -> int:
+        """Return -1, 0 or 1 if the first release is older than, equal to or newer than the other."""
+        return is_older(other, release) - is_older(release, other)
 
     return sorted(releases, key=cmp_to_key(compare))
 
 
 @frozen
 class Kernel:
-    """It is stored as JSON, so each field needs a default."""
+    """An installed kernel. It is stored as JSON, so each field needs a default."""
 
     release: str = ""
     packages: tuple[str, ...] = ()
@@ -33,7 +36,7 @@ class Kernel:
 
 @frozen(kw_only=True)
 class Pin:
-    """It keeps a member from a newer kernel."""
+    """A kernel pin that keeps a node from booting a newer kernel."""
 
     kernel: str
     newer: str
@@ -45,11 +48,17 @@ class Pin:
 
 
 def unneeded(installed: Iterable[Kernel], running: str, kept: Iterable[str]) -> list[Kernel]:
-    """The oldest first. If the running kernel is not installed, no other one is known to work."""
-    by_release = {one.release: one for one in installed if one.packages or one.release == running}
+    """Return the kernels that can be removed, the oldest first.
+
+    The running kernel, the next older one, the `NEWEST_KEPT` newest, wanted ones and `kept` stay. If the
+    running kernel is not installed, all stay, because no other one is known to work.
+    """
+    by_release = {
+        kernel.release: kernel for kernel in installed if kernel.packages or kernel.release == running
+    }
     if running not in by_release:
         return []
     order = oldest_first(by_release)
     next_older = order[: order.index(running)][-1:]
     staying = {running, *next_older, *order[-NEWEST_KEPT:], *kept}
-    return [by_release[one] for one in order if one not in staying and not by_release[one].is_wanted]
+    return [by_release[name] for name in order if name not in staying and not by_release[name].is_wanted]

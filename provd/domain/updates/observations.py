@@ -1,4 +1,4 @@
-"""Derives the result of an update from looks at its node before and after. None means unread."""
+"""Derives the result of an update from observations of its node before and after. None means unread."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
@@ -13,7 +13,10 @@ from provd.domain.updates.results import GuestResult, Interruption, UpdateResult
 
 @frozen(kw_only=True)
 class GuestTask:
-    """From the task log of Proxmox VE, which also has what HA did, and what happened while provd was off."""
+    """A task that started, stopped or migrated a guest.
+
+    It is from the task log of Proxmox VE, which also has what HA did, and what happened while provd was off.
+    """
 
     upid: str
     vmid: int
@@ -38,7 +41,7 @@ class Observation:
     is_busy: bool = False
     """This operation's apt or dpkg still runs."""
     stops_guests: bool = False
-    """A restart, also a cancelled one, still shuts guests down or starts them again."""
+    """A reboot, also a cancelled one, still shuts guests down or starts them again."""
     processes: Mapping[str, str] = Factory(dict)
     """By the ID of a running guest: a value that changes each time it starts."""
 
@@ -52,21 +55,27 @@ class Awaited(StrEnum):
 
 @frozen(kw_only=True)
 class Observations:
-    """What a result that is not final rests on. It is stored as JSON, so a new field needs a default."""
+    """The observations behind a result that is not final.
+
+    It is stored as JSON, so a new field needs a default.
+    """
 
     node: str
     run_name: str
     first: Observation
     last: Observation | None = None
     guests: tuple[Guest, ...] | None = None
-    """Those that ran anywhere in the cluster at first."""
+    """The guests that ran anywhere in the cluster at first."""
     may_restart: tuple[int, ...] = ()
     """An earlier operation has moved these away, and they may be shut down for their return."""
     awaited: Awaited | None = None
 
 
 def with_packages(result: UpdateResult, first: Observation, last: Observation) -> UpdateResult:
-    """What one of the looks lacks stays as it is in `result`."""
+    """Return the result with the packages and kept configuration files that differ between the observations.
+
+    What one of them lacks stays as it is in `result`.
+    """
     if (old := first.versions) is not None and (new := last.versions) is not None:
         names = sorted(name for name in {*old, *new} if old.get(name) != new.get(name))
         packages = tuple(Package(name, old.get(name, ""), new.get(name, "")) for name in names)
@@ -78,71 +87,84 @@ def with_packages(result: UpdateResult, first: Observation, last: Observation) -
 
 
 def with_boot(result: UpdateResult, first: Observation, last: Observation) -> UpdateResult:
+    """Return the result with the kernels of both observations, and whether the node rebooted between them."""
     restarted = first.boot_id != last.boot_id
     return evolve(result, old_kernel=first.kernel, new_kernel=last.kernel, restarted=restarted)
 
 
 def with_guests(
-    result: UpdateResult, looks: Observations, now: Sequence[Guest] | None, *, kept_running: bool
+    result: UpdateResult, observed: Observations, now: Sequence[Guest] | None, *, kept_running: bool
 ) -> UpdateResult:
-    running = tuple(one.vmid for one in now or () if one.status == "running")
-    return evolve(result, guests=interrupted(looks, now, kept_running=kept_running), running=running)
+    """Return the result with the guests that were interrupted, and those that run `now`."""
+    running = tuple(guest.vmid for guest in now or () if guest.status == "running")
+    return evolve(result, guests=interrupted(observed, now, kept_running=kept_running), running=running)
 
 
 def interrupted(
-    looks: Observations, now: Sequence[Guest] | None, *, kept_running: bool
+    observed: Observations, now: Sequence[Guest] | None, *, kept_running: bool
 ) -> tuple[GuestResult, ...] | None:
-    """`kept_running`: the last look is fresh, and shows that the node has not restarted."""
-    if looks.guests is None or now is None:
+    """Return how each guest of the node was interrupted or migrated, the worst first. None: unknown.
+
+    `kept_running` means that the last observation is recent, and shows that the node has not rebooted.
+    """
+    if observed.guests is None or now is None:
         return None
-    places, found = {one.vmid: one.node for one in looks.guests}, []
-    is_calm = kept_running and not (looks.last and looks.last.stops_guests)
+    places, results = {guest.vmid: guest.node for guest in observed.guests}, []
+    is_calm = kept_running and not (observed.last and observed.last.stops_guests)
     for guest in now:
-        tasks, ran_here = _new_tasks(looks, guest.vmid), places.get(guest.vmid) == looks.node
+        tasks, ran_here = _new_tasks(observed, guest.vmid), places.get(guest.vmid) == observed.node
         if not ran_here:  # It counts from the task that has started it here.
-            tasks = list(dropwhile(lambda one: not (one.verb == "start" and one.succeeded), tasks or ()))[1:]
-        has_come = not ran_here and guest.vmid in places and guest.node == looks.node
+            tasks = list(dropwhile(lambda task: not (task.verb == "start" and task.succeeded), tasks or ()))[
+                1:
+            ]
+        has_come = not ran_here and guest.vmid in places and guest.node == observed.node
         # A live migration that fails also starts and stops the guest on its target.
-        was_here = any(guest.node == looks.node or one.verb == "migrate" for one in tasks or ())
+        was_here = any(guest.node == observed.node or task.verb == "migrate" for task in tasks or ())
         if not (ran_here or has_come or was_here):
             continue
         how = Interruption.NOT_BACK if guest.status in ("stopped", "unknown") else _by_tasks(guest, tasks)
         if how is None and has_come:  # The tasks of its return are in the log of another node.
-            how = Interruption.UNKNOWN if guest.vmid in looks.may_restart else Interruption.MIGRATED
+            how = Interruption.UNKNOWN if guest.vmid in observed.may_restart else Interruption.MIGRATED
             how = Interruption.RESTARTED if guest.kind == "lxc" else how
-        if how is None and is_calm and guest.node == looks.node:
-            if not _has_new_process(looks, guest.vmid):
+        if how is None and is_calm and guest.node == observed.node:
+            if not _has_new_process(observed, guest.vmid):
                 continue
             how = Interruption.OFF
-        found.append(
+        results.append(
             GuestResult(
                 vmid=guest.vmid,
                 name=guest.name,
                 interruption=how or Interruption.UNKNOWN,
                 off_seconds=_off_seconds(tasks or ()) if how is Interruption.OFF else None,
-                left_on=guest.node if guest.node != looks.node else "",
+                left_on=guest.node if guest.node != observed.node else "",
             )
         )
-    return tuple(sorted(found, key=lambda one: (list(Interruption).index(one.interruption), one.vmid)))
+    return tuple(
+        sorted(results, key=lambda result: (list(Interruption).index(result.interruption), result.vmid))
+    )
 
 
-def _has_new_process(looks: Observations, vmid: int) -> bool:
-    old, new = (one.processes.get(str(vmid)) if one else None for one in (looks.first, looks.last))
+def _has_new_process(observed: Observations, vmid: int) -> bool:
+    """Whether the guest's process differs between the first and last observation, so it was restarted."""
+    old, new = (
+        state.processes.get(str(vmid)) if state else None for state in (observed.first, observed.last)
+    )
     return None not in (old, new) and old != new
 
 
-def _new_tasks(looks: Observations, vmid: int) -> list[GuestTask] | None:
-    if looks.first.tasks is None or looks.last is None or looks.last.tasks is None:
+def _new_tasks(observed: Observations, vmid: int) -> list[GuestTask] | None:
+    """Return the guest's tasks that had not ended at the first observation. None: a task log is unread."""
+    if observed.first.tasks is None or observed.last is None or observed.last.tasks is None:
         return None
-    old = {one.upid for one in looks.first.tasks if one.ended is not None}
-    return [one for one in looks.last.tasks if one.vmid == vmid and one.upid not in old]
+    old = {task.upid for task in observed.first.tasks if task.ended is not None}
+    return [task for task in observed.last.tasks if task.vmid == vmid and task.upid not in old]
 
 
 def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption | None:
-    """None: they show no interruption."""
-    if tasks is None or any(one.ended is None for one in tasks):
+    """Return how the guest was interrupted according to its tasks, or None if they show no interruption."""
+    if tasks is None or any(task.ended is None for task in tasks):
         return Interruption.UNKNOWN
-    done = [one.verb for one in tasks if one.succeeded]
+    done = [task.verb for task in tasks if task.succeeded]
     if "migrate" in done:
         if guest.kind == "lxc" or set(done) - {"migrate", "start"}:
             return Interruption.RESTARTED
@@ -156,18 +178,22 @@ def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption |
 
 
 def _off_seconds(tasks: Sequence[GuestTask]) -> int | None:
-    gaps = list(_gaps([one for one in tasks if one.succeeded]))
+    """Return the guest's total downtime according to its successful tasks, or None if it is unknown."""
+    gaps = list(_downtimes([task for task in tasks if task.succeeded]))
     return None if None in gaps or not gaps else sum(filter(None, gaps))
 
 
-def _gaps(tasks: Sequence[GuestTask]) -> Iterator[int | None]:
-    """None for one whose beginning or end has no task, as after a crash."""
+def _downtimes(tasks: Sequence[GuestTask]) -> Iterator[int | None]:
+    """Yield the seconds from each shutdown of a guest until its next start has finished.
+
+    Yields None for a downtime whose beginning or end has no task, as after a crash.
+    """
     since = None
-    for one in tasks:
-        if one.verb == "start":
-            yield None if since is None or one.ended is None or one.ended < since else one.ended - since
+    for task in tasks:
+        if task.verb == "start":
+            yield None if since is None or task.ended is None or task.ended < since else task.ended - since
             since = None
         elif since is None:
-            since = one.began
+            since = task.began
     if since is not None:
         yield None

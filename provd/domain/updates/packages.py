@@ -1,4 +1,4 @@
-"""What apt would change on a member, and whether the member needs a restart."""
+"""What apt would change on a node, and whether the node needs a reboot."""
 
 import re
 from datetime import datetime, timedelta
@@ -14,11 +14,14 @@ _KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d+.
 _ACTIVE_AFTER_RESTART = ("intel-microcode", "amd64-microcode", "dbus", "dbus-daemon")
 _UNAUTHORIZED = re.compile(r"//enterprise\.proxmox\.com/\S* +40[13]\b")
 _LONGEST_STEP = timedelta(hours=12)
-"""Of a longer time between two reports, provd has seen nothing: it was off, or its clock has jumped."""
+"""The most time that counts between two reports.
+
+After a longer one, provd was off or its clock has jumped.
+"""
 
 
 class Obstacle(StrEnum):
-    """Why a member cannot get all updates."""
+    """Why a node cannot get all updates."""
 
     SUBSCRIPTION = "subscription"
     REPOSITORY = "repository"
@@ -36,11 +39,15 @@ class Package:
 
     @property
     def is_kernel(self) -> bool:
+        """Whether the change installs or upgrades a kernel image."""
         return bool(self.new) and _KERNEL.fullmatch(self.name) is not None
 
     @property
     def acts_at_boot(self) -> bool:
-        """Nothing on the member shows afterwards that it needs a restart for this package."""
+        """Whether it installs a package that only takes effect after a reboot, like microcode or D-Bus.
+
+        Nothing on the node shows afterwards that it needs a reboot for this package.
+        """
         return bool(self.new) and self.name in _ACTIVE_AFTER_RESTART
 
     @property
@@ -56,7 +63,7 @@ class Package:
 
 
 def _major(version: str) -> str:
-    """Without the epoch: 19 for 2:19.2.3-pve1."""
+    """Return the major number of a Debian version, without the epoch: 19 for 2:19.2.3-pve1."""
     return re.split(r"\D", version.partition(":")[2] or version, maxsplit=1)[0]
 
 
@@ -71,24 +78,24 @@ class Space:
 
 @frozen(kw_only=True)
 class Updates:
-    """What a member has reported. It is stored as JSON, so each field needs a default."""
+    """What a node has reported about its updates. It is stored as JSON, so each field needs a default."""
 
     packages: tuple[Package, ...] = ()
     """What `apt-get dist-upgrade` would install, upgrade or remove."""
     digest: str = ""
-    """Of that plan. The member installs no other."""
+    """The digest of that plan. The node installs no other."""
     held_back: int = 0
     download: int = 0
-    """Bytes."""
+    """The bytes to download."""
     growth: int = 0
-    """Bytes."""
+    """The bytes that the packages additionally take when installed."""
     space: tuple[Space, ...] = ()
     boot_partitions: tuple[Space, ...] = ()
-    """Those of proxmox-boot-tool. The path is the UUID."""
+    """The partitions of proxmox-boot-tool. The path is the UUID."""
     kernel_bytes: int = 0
     """The size of the running kernel with its initrd."""
     codename: str = ""
-    """Of its release of Debian."""
+    """The codename of its Debian release."""
     other_releases: tuple[str, ...] = ()
     """The repositories for another release, like `bookworm (http://download.proxmox.com/debian/pve)`."""
     repository_errors: tuple[str, ...] = ()
@@ -99,9 +106,9 @@ class Updates:
     has_half_purged_kernel: bool = False
     has_pve_repository: bool = True
     kernel: str = ""
-    """The one that runs."""
+    """The kernel that runs."""
     next_kernel: str = ""
-    """The one that the next boot starts."""
+    """The kernel that the next boot starts."""
     kernel_pinned: bool = False
     """A pin or a setting of the boot loader chooses it, so a newer kernel would not start."""
     can_unpin: bool = False
@@ -111,12 +118,13 @@ class Updates:
     previous_kernel: str = ""
     """The last other one that provd has seen it run. The store adds it."""
     restart_requested: bool = False
-    """By a package or by the host's profile."""
+    """Whether a package or the host's profile has requested a reboot."""
     ceph: bool = False
     """It runs services of Ceph."""
 
     @property
     def obstacle(self) -> Obstacle | None:
+        """Why the node cannot get all updates, or None if it can."""
         if any(map(_UNAUTHORIZED.search, self.repository_errors)):
             return Obstacle.SUBSCRIPTION
         if self.repository_errors:
@@ -127,28 +135,28 @@ class Updates:
 
     @property
     def count(self) -> int | None:
-        """Of the packages. None: there seem to be none, but apt could not look everywhere."""
+        """The number of pending packages. None: there seem to be none, but apt could not check everywhere."""
         return len(self.packages) or (None if self.obstacle else 0)
 
     @property
     def restart_due(self) -> str:
-        """Why it needs a restart now, without full stop. Empty: it needs none."""
+        """Why the node needs a reboot now, without full stop. Empty: it needs none."""
         if self.next_kernel and self.next_kernel != self.kernel:
             return f"it runs kernel {self.kernel}, and would boot {self.next_kernel}"
         return "a package or its profile has requested it" if self.restart_requested else ""
 
     @property
     def restart_packages(self) -> tuple[str, ...]:
-        """The pending packages that only take effect after a restart."""
+        """The pending packages that only take effect after a reboot."""
         return tuple(
-            one.name
-            for one in self.packages
-            if (one.is_kernel and not self.kernel_pinned) or one.acts_at_boot
+            package.name
+            for package in self.packages
+            if (package.is_kernel and not self.kernel_pinned) or package.acts_at_boot
         )
 
     @property
     def expected_kernel(self) -> str:
-        """Like `next_kernel`, after the pending packages are installed."""
+        """The kernel that the node would boot after the pending packages are installed."""
         newest = self.next_kernel or self.kernel
         for name in self.restart_packages:
             if (kernel := _KERNEL.fullmatch(name)) and is_older(newest, kernel[1]):
@@ -157,24 +165,27 @@ class Updates:
 
     @property
     def newest_kernel(self) -> str:
-        """Of the installed ones."""
-        return oldest_first([one.release for one in self.kernels] or [self.next_kernel])[-1]
+        """The newest installed kernel release, or `next_kernel` if the list is unknown."""
+        return oldest_first([kernel.release for kernel in self.kernels] or [self.next_kernel])[-1]
 
     @property
     def unpinned(self) -> "Updates":
-        """What it would report without its pin."""
+        """The report as it would be without a kernel pin, with the newest kernel for the next boot."""
         if not self.kernel_pinned:
             return self
         return evolve(self, kernel_pinned=False, can_unpin=False, next_kernel=self.newest_kernel)
 
     @property
     def pin(self) -> Pin | None:
-        """None also for one that holds nothing back yet."""
+        """The kernel pin that holds back a newer kernel.
+
+        None: there is no pin, or it holds nothing back yet.
+        """
         if not (self.kernel_pinned and self.next_kernel):
             return None
         if not is_older(self.next_kernel, newer := self.unpinned.expected_kernel):
             return None
-        drivers = {one.release: set(one.drivers) for one in self.kernels}
+        drivers = {kernel.release: set(kernel.drivers) for kernel in self.kernels}
         needed = drivers.get(self.next_kernel, set())
         return Pin(
             kernel=self.next_kernel,
@@ -186,29 +197,29 @@ class Updates:
 
     @property
     def old_kernels(self) -> list[Kernel]:
-        """Those that provd removes."""
+        """The installed kernels that provd removes. There are none while dpkg is unfinished."""
         if self.is_unfinished or not self.next_kernel:
             return []
         kept = [self.next_kernel, self.previous_kernel]
         if self.kernel_pinned and not self.can_unpin:
             # The default of GRUB can be a position in its menu, which begins with the newest kernel.
-            kept += [one.release for one in self.kernels if is_older(self.next_kernel, one.release)]
+            kept += [kernel.release for kernel in self.kernels if is_older(self.next_kernel, kernel.release)]
         return unneeded(self.kernels, self.kernel, kept)
 
     @property
     def restart_expected(self) -> str:
-        """Like `restart_due`, after the pending packages are installed."""
+        """Why the node will need a reboot after the pending packages are installed. Empty: it will not."""
         names = ", ".join(self.restart_packages)
         return f"it gets {names}" if names else self.restart_due
 
 
 @frozen(kw_only=True)
 class UpdateReport:
-    """The last time that provd has asked a member."""
+    """The result of provd's last query for a node's updates."""
 
     at: datetime
     updates: Updates | str
-    """Or why it did not answer."""
+    """The node's answer, or why it did not answer."""
     hindered_for: timedelta | None = None
     """For how long its answers have shown the same obstacle. The store sets it."""
 
@@ -217,7 +228,11 @@ class UpdateReport:
         return self.updates.obstacle if isinstance(self.updates, Updates) else None
 
     def hindered_after(self, last: "UpdateReport | None") -> timedelta | None:
-        """A member that does not answer neither begins nor ends that time."""
+        """Return how long the same obstacle has blocked updates, given the previous report. None: there is
+        none.
+
+        A node that does not answer neither begins nor ends that time.
+        """
         if isinstance(self.updates, Updates) and self.updates.obstacle is None:
             return None
         if last is None or last.hindered_for is None:
@@ -238,7 +253,7 @@ class StopTask:
 
 @frozen(kw_only=True)
 class Running:
-    """What works on a member. It must work again after an update or a restart. Each field needs a default."""
+    """What works on a node. It must work again after an update or a reboot. Each field needs a default."""
 
     boot_id: str
     stopped: tuple[str, ...] = ()
@@ -246,33 +261,37 @@ class Running:
     working: tuple[str, ...] = ()
     """Like `storage local-zfs`."""
     services: tuple[str, ...] = ()
-    """All that run."""
+    """All services that run."""
     down: tuple[str, ...] = ()
     """The services that have failed, or do not run although they are enabled."""
     guests: tuple[int, ...] = ()
-    """Those that run. Afterwards they may do that on any member."""
+    """The guests that run. Afterwards they may run on any node."""
     stops: tuple[StopTask, ...] = ()
     unread: tuple[str, ...] = ()
 
     def lost_in(self, later: "Running") -> list[str]:
-        stopped = {one.vmid for one in later.stops if one not in self.stops}
+        """Return the storages, services and guests that work in this state, but not in `later`.
+
+        Guests that a task has stopped on purpose do not count.
+        """
+        stopped = {task.vmid for task in later.stops if task not in self.stops}
         # A package that stops pve-guests.service also stops all guests with tasks.
         on_purpose = stopped if None not in stopped else set()
         return [
-            *(one for one in self.working if one not in later.working),
-            *(one for one in self.services if one in later.down),
+            *(name for name in self.working if name not in later.working),
+            *(service for service in self.services if service in later.down),
             *(f"guest {vmid}" for vmid in self.guests if vmid not in {*later.guests, *on_purpose}),
         ]
 
 
 @frozen(kw_only=True)
 class Outlook:
-    """What an update or a restart would do to a member."""
+    """What an update or a reboot would do to a node."""
 
     restarts: bool = False
     may_restart: bool = False
-    """No restart is expected, but one follows if a package requests it during its installation."""
+    """No reboot is expected, but one follows if a package requests it during its installation."""
     moved_with_restart: tuple[Guest, ...] = ()
-    """They restart on their way to another member, and again on their way back."""
+    """The guests that restart on their way to another node, and again on their way back."""
     shut_down: tuple[Guest, ...] = ()
-    """They are off while the member restarts."""
+    """The guests that are off while the node reboots."""

@@ -1,6 +1,6 @@
-"""What updates and restarts have changed, and the words that pages, commands and notifications have for it.
+"""What updates and reboots have changed, and the words that pages, commands and notifications have for it.
 
-Throughout, None means that provd has no record, and an empty tuple that it has looked and found nothing.
+Throughout, None means that provd has no record, and an empty tuple that it has checked and found nothing.
 """
 
 from collections.abc import Iterator
@@ -52,7 +52,7 @@ class GuestResult:
     """The other node on which it was at the end."""
 
     def __str__(self) -> str:
-        """Like `104 files was off for 40 s`."""
+        """Describe what happened to the guest, like `104 files was off for 40 s`."""
         time = f" for {duration(self.off_seconds)}" if self.off_seconds is not None else ""
         place = f" (last seen on {self.left_on})" if self.left_on else ""
         return f"{guest_label(self.vmid, self.name)} {_HAPPENED[self.interruption]}{time}{place}"
@@ -67,7 +67,7 @@ class UpdateResult:
     """The packages that dpkg has left half installed."""
     old_kernel: str | None = None
     new_kernel: str | None = None
-    """Both are the one that runs."""
+    """The kernels that ran before and after the operation."""
     restarted: bool | None = None
     guests: tuple[GuestResult, ...] | None = None
     """The worst first. Those that ran on undisturbed are left out."""
@@ -80,28 +80,29 @@ class UpdateResult:
 
     @property
     def is_recorded(self) -> bool:
+        """Whether the result has any data besides the list of running guests."""
         return self != UpdateResult(running=self.running)
 
     @property
     def package_words(self) -> str:
-        """Like `3 packages updated, 1 installed`."""
+        """The package changes in words, like `3 packages updated, 1 installed`."""
         if self.packages is None:
             return f"packages {NOT_RECORDED}"
         counts = {
-            "updated": sum(bool(one.old and one.new) for one in self.packages),
-            "installed": sum(not one.old for one in self.packages),
-            "removed": sum(not one.new for one in self.packages),
+            "updated": sum(bool(package.old and package.new) for package in self.packages),
+            "installed": sum(not package.old for package in self.packages),
+            "removed": sum(not package.new for package in self.packages),
             "left unfinished": len(self.unfinished),
         }
-        said: list[str] = []
+        parts: list[str] = []
         for what, count in counts.items():
             if count:
-                said.append(f"{count if said else counted(count, 'package')} {what}")
-        return ", ".join(said) or "no package changed"
+                parts.append(f"{count if parts else counted(count, 'package')} {what}")
+        return ", ".join(parts) or "no package changed"
 
     @property
     def restart_words(self) -> str:
-        """Like `restarted, kernel 6.17.2-1-pve → 6.17.4-2-pve`."""
+        """The reboot in words, like `restarted, kernel 6.17.2-1-pve → 6.17.4-2-pve`."""
         if self.restarted is None:
             return f"restart {NOT_RECORDED}"
         if self.old_kernel != self.new_kernel:
@@ -110,40 +111,49 @@ class UpdateResult:
 
     @property
     def guest_words(self) -> str:
-        """Like `104 files was off for 40 s, 2 guests migrated live`."""
+        """The interruptions of guests in words, like `104 files was off for 40 s, 2 guests migrated live`."""
         if self.guests is None:
             return f"guests {NOT_RECORDED}"
-        live = [one for one in self.guests if one.interruption is Interruption.MIGRATED and not one.left_on]
-        said = [listed([str(one) for one in self.guests if one not in live])]
+        live = [
+            guest
+            for guest in self.guests
+            if guest.interruption is Interruption.MIGRATED and not guest.left_on
+        ]
+        parts = [listed([str(guest) for guest in self.guests if guest not in live])]
         if live:
-            said.append(f"{counted(live, 'guest')} {_HAPPENED[Interruption.MIGRATED]}")
-        return ", ".join(filter(None, said)) or "no guest interrupted"
+            parts.append(f"{counted(live, 'guest')} {_HAPPENED[Interruption.MIGRATED]}")
+        return ", ".join(filter(None, parts)) or "no guest interrupted"
 
     @property
     def kept_words(self) -> str:
-        """Empty: there are none, or `package_words` says that there is no record."""
+        """The number of kept configuration files in words.
+
+        Empty: there are none, or `package_words` says that there is no record.
+        """
         if self.kept_files is None:
             return "" if self.packages is None else f"configuration files {NOT_RECORDED}"
         return f"{counted(self.kept_files, 'configuration file')} kept" if self.kept_files else ""
 
     @property
     def partial_words(self) -> str:
+        """The note that later changes are not recorded. Empty if provd has seen the end."""
         return f"later changes {NOT_RECORDED}" if self.is_partial else ""
 
     @property
     def summary(self) -> str:
-        """All of the above in one line, without full stop."""
+        """The packages, reboot, guests and kept files in one line, without full stop."""
         if not self.is_recorded:
             return f"changes {NOT_RECORDED}"
-        said = self.package_words, self.restart_words, self.guest_words, self.kept_words, self.partial_words
-        return "; ".join(filter(None, said))
+        parts = self.package_words, self.restart_words, self.guest_words, self.kept_words, self.partial_words
+        return "; ".join(filter(None, parts))
 
     def packages_like(self, text: str) -> tuple[Package, ...]:
-        return tuple(one for one in self.packages or () if text.strip().lower() in one.name)
+        """Return the changed packages whose name contains the text, ignoring its case."""
+        return tuple(package for package in self.packages or () if text.strip().lower() in package.name)
 
 
 def change_words(package: Package) -> str:
-    """`1.0 → 1.1`, `installed 1.1` or `removed 1.0`."""
+    """Describe a package's change: `1.0 → 1.1`, `installed 1.1` or `removed 1.0`."""
     if package.old and package.new:
         return f"{package.old} → {package.new}"
     return f"installed {package.new}" if package.new else f"removed {package.old}"
@@ -158,6 +168,7 @@ class Attempt:
 
     @property
     def summary(self) -> str:
+        """`running`, or what the operation has changed, after its outcome if it did not succeed."""
         if self.operation.outcome is None:
             return "running"
         outcome = "" if self.operation.outcome is Outcome.DONE else f"{self.operation.outcome}; "
@@ -171,7 +182,7 @@ class RunState(StrEnum):
     FAILED = "failed"
     CANCELLED = "cancelled"
     UNFINISHED = "unfinished"
-    """It ended before each node had its turn."""
+    """It ended before it reached each node."""
     SKIPPED = "skipped"
     """The schedule could not start it."""
     UP_TO_DATE = "up_to_date"
@@ -204,21 +215,30 @@ class UpdateRun:
 
     @flaw.default
     def _left_off(self) -> str:
-        """A retry does not list a guest that was off from its start, so its silence proves nothing."""
+        """List the guests that the attempts have left off, as the default of `flaw`.
+
+        It is empty unless the run is done, unfinished or cancelled. A retry does not list a guest that was
+        off from its start, so only a guest that was seen running counts as back.
+        """
         off: dict[int, GuestResult] = {}
-        for result in (one.result for one in self.attempts):
-            off = {vmid: one for vmid, one in off.items() if vmid not in result.running}
-            off |= {one.vmid: one for one in result.guests or () if one.interruption is Interruption.NOT_BACK}
+        for result in (attempt.result for attempt in self.attempts):
+            off = {vmid: guest for vmid, guest in off.items() if vmid not in result.running}
+            off |= {
+                guest.vmid: guest
+                for guest in result.guests or ()
+                if guest.interruption is Interruption.NOT_BACK
+            }
         looks_harmless = self.state in (RunState.DONE, RunState.UNFINISHED, RunState.CANCELLED)
         return listed([*map(str, off.values())]) if looks_harmless else ""
 
     @property
     def summary(self) -> str:
-        """Like `3 nodes, 24 min, done` or `skipped: pve2 is offline`."""
+        """The run in one line, like `3 nodes, 24 min, done` or `skipped: pve2 is offline`."""
         return ", ".join(self._facts())
 
     def _facts(self) -> Iterator[str]:
-        if nodes := {one.operation.hostname for one in self.attempts}:
+        """Yield the parts of the run's summary: nodes, duration, state with its reason, and any flaw."""
+        if nodes := {attempt.operation.hostname for attempt in self.attempts}:
             if self.ended_at is None and self.not_reached:
                 who = f"{len(nodes)} of {len(nodes) + len(self.not_reached)} nodes"
             else:
@@ -242,7 +262,10 @@ class History:
 
     @property
     def caveat(self) -> str:
-        """A sentence to show with the matches of a filter, also if there are none."""
+        """A warning that a search can miss updates with incomplete records. Empty: there are none.
+
+        It is shown with the matches of a filter, also if there are no matches.
+        """
         if not self.unsearched:
             return ""
         updates = counted(self.unsearched, "update")

@@ -1,6 +1,6 @@
-"""The renewal of a cluster: one operation, usually a rebuild, on one member after the other.
+"""A rollout: one operation, usually a rebuild, on one node of the cluster after the other.
 
-All decisions are pure functions. A renewal stores only its plan: how far it is follows from the operations of
+All decisions are pure functions. A rollout stores only its plan: how far it is follows from the operations of
 its hosts, so a restart of provd or a rebuild that the operator starts cannot contradict it.
 """
 
@@ -27,7 +27,7 @@ class Window:
 
     @classmethod
     def parse(cls, text: str) -> "Window":
-        """Raises `Invalid` if `text` is not like `22:00-06:00`."""
+        """Parse a time window like `22:00-06:00`. Raises `Invalid` if it is malformed or empty."""
         found = re.fullmatch(r"([01]?\d|2[0-3]):([0-5]\d)-([01]?\d|2[0-3]):([0-5]\d)", text.replace(" ", ""))
         if found is None:
             raise Invalid("enter a time window like 22:00-06:00", "window")
@@ -41,14 +41,14 @@ class Window:
         return f"{self.start:%H:%M}-{self.end:%H:%M}"
 
     def includes(self, at: datetime) -> bool:
-        """`at` is a local time."""
+        """Whether the local time `at` is inside the window."""
         now = at.time()
         if self.start < self.end:
             return self.start <= now < self.end
         return now >= self.start or now < self.end
 
     def next_opening(self, at: datetime) -> datetime:
-        """`at` itself if it is in the window."""
+        """Return when the window opens next, or `at` itself if it is inside the window."""
         if self.includes(at):
             return at
         opening = at.replace(hour=self.start.hour, minute=self.start.minute, second=0, microsecond=0)
@@ -57,24 +57,27 @@ class Window:
 
 @frozen(kw_only=True)
 class RolloutNode:
-    """One host of a renewal."""
+    """One host of a rollout."""
 
     host_id: HostId
     hostname: str
     operation: Operation | None = None
-    """Its last rebuild since the renewal started. None: it still waits."""
+    """Its last operation since the rollout started. None: it still waits."""
     failed_steps: tuple[str, ...] = ()
     """What failed without failing that rebuild. Empty once the operator has accepted it."""
     unarchived: frozenset[str] | None = None
-    """As in `Safeguards`, by the checks at the start of the renewal."""
+    """As in `Safeguards`, by the checks at the start of the rollout."""
     is_retry: bool = False
-    """An earlier attempt in this renewal has failed, or was cancelled."""
+    """An earlier attempt in this rollout has failed, or was cancelled."""
     is_archived: bool = False
     """Such an attempt has archived the files of its old system, and has then let it leave."""
 
     @property
     def problem(self) -> str:
-        """Why the next member must wait although this one is done. Empty: it need not."""
+        """A message about the failed steps of this finished node, for which the rollout pauses.
+
+        Empty: none.
+        """
         if not self.done or not self.failed_steps:
             return ""
         return (
@@ -84,6 +87,7 @@ class RolloutNode:
 
     @property
     def done(self) -> bool:
+        """Whether the node's operation has succeeded."""
         return self.operation is not None and self.operation.outcome is Outcome.DONE
 
     @property
@@ -92,7 +96,7 @@ class RolloutNode:
 
 
 class NodeOptions(Protocol):
-    """What the operator has chosen for the operation of each member."""
+    """What the operator has chosen for the operation of each node."""
 
     @property
     def restart_guests(self) -> bool: ...
@@ -111,11 +115,11 @@ class NodeOptions(Protocol):
 
 
 ROLLED = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
-"""The kinds that a renewal can have, each with what becomes of the cluster."""
+"""The kinds that a rollout can have, each with what becomes of the cluster."""
 
 
 def title_of(kind: Kind) -> str:
-    """What messages call a renewal with this kind of operation."""
+    """Return what messages call a rollout of this kind, like `the update of the cluster`."""
     return f"the {kind} of the cluster"
 
 
@@ -138,12 +142,14 @@ class Rollout:
     paused: str = ""
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
     accepted_troubles: frozenset[str] = frozenset()
-    """The keys of those that the cluster had at its start, or with which an operator has resumed it."""
+    """The keys of the problems that the cluster had at the start, or with which an operator has resumed it.
+    """
     turns: tuple[RolloutNode, ...] = ()
-    """In their order."""
+    """Its nodes, in their order."""
 
     @property
     def title(self) -> str:
+        """What messages call the rollout, like `the update of the cluster`."""
         return title_of(self.kind)
 
     @property
@@ -156,17 +162,18 @@ class Rollout:
 
     @property
     def current(self) -> RolloutNode | None:
-        """The host that is being rebuilt, or whose rebuild failed."""
-        return next((turn for turn in self.turns if turn.operation is not None and not turn.done), None)
+        """The node whose operation runs, or has failed or was cancelled. None: there is none."""
+        return next((node for node in self.turns if node.operation is not None and not node.done), None)
 
     @property
     def waiting(self) -> tuple[RolloutNode, ...]:
-        return tuple(turn for turn in self.turns if turn.operation is None)
+        """The nodes whose operation has not started yet."""
+        return tuple(node for node in self.turns if node.operation is None)
 
 
 @frozen
 class Rebuild:
-    """Start this host's rebuild, unless the cluster has a new trouble."""
+    """Start this host's operation, unless the cluster has a new problem."""
 
     turn: RolloutNode
 
@@ -179,7 +186,7 @@ class Wait:
 
 @frozen
 class Pause:
-    """Whoever resumes it accepts what it has named, and nothing else."""
+    """Pause the rollout. Whoever resumes it accepts what the pause has named, and nothing else."""
 
     reason: str
     operation_id: OperationId | None = None
@@ -197,35 +204,41 @@ class Expire:
     """End a scheduled update, because its window has closed."""
 
 
-def next_step(renewal: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
-    """`at` is a local time."""
-    if not renewal.active or renewal.paused:
+def next_step(rollout: Rollout, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
+    """Decide what the rollout does next: start a node, wait, pause, finish or expire.
+
+    `at` is a local time.
+    """
+    if not rollout.active or rollout.paused:
         return Wait()
-    if (current := renewal.current) is not None and current.operation is not None:
+    if (current := rollout.current) is not None and current.operation is not None:
         if current.running:
             return Wait()
         ended, cause = "failed", current.operation.reason.cause.rstrip(".")
         if current.operation.outcome is Outcome.CANCELLED:
             ended = "was cancelled"
-        elif cause and renewal.kind is not Kind.REBUILD:  # It may threaten the next member too.
+        elif cause and rollout.kind is not Kind.REBUILD:  # It may threaten the next node too.
             ended += f": {cause}"
         return Pause(f"the {current.operation.kind} of {current.hostname} {ended}")
-    for turn in renewal.turns:
-        if turn.problem and turn.operation is not None:
-            return Pause(turn.problem, turn.operation.id)
-    if not renewal.waiting:
+    for node in rollout.turns:
+        if node.problem and node.operation is not None:
+            return Pause(node.problem, node.operation.id)
+    if not rollout.waiting:
         return Finish()
-    if renewal.closes_at is not None:
-        return Rebuild(renewal.waiting[0]) if at < renewal.closes_at else Expire()
-    if renewal.window is not None and not renewal.window.includes(at):
-        return Wait(renewal.window.next_opening(at))
-    return Rebuild(renewal.waiting[0])
+    if rollout.closes_at is not None:
+        return Rebuild(rollout.waiting[0]) if at < rollout.closes_at else Expire()
+    if rollout.window is not None and not rollout.window.includes(at):
+        return Wait(rollout.window.next_opening(at))
+    return Rebuild(rollout.waiting[0])
 
 
-def expected_end(renewal: Rollout, at: datetime, left: timedelta, seconds: Sequence[float]) -> datetime:
-    """`left` is the remaining time of the current rebuild; `seconds` are the usual times of the others."""
+def expected_end(rollout: Rollout, at: datetime, left: timedelta, seconds: Sequence[float]) -> datetime:
+    """Estimate when the rollout ends, including the waits for its time window.
+
+    `left` is the remaining time of the current operation; `seconds` are the usual times of the others.
+    """
     end = at + left
     for duration in seconds:
-        start = renewal.window.next_opening(end) if renewal.window is not None else end
+        start = rollout.window.next_opening(end) if rollout.window is not None else end
         end = start + timedelta(seconds=duration)
     return end

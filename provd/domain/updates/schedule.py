@@ -47,6 +47,7 @@ class Week(StrEnum):
 
 
 def parse_zone(text: str) -> str:
+    """Return the name of a known time zone, or raise `Invalid`."""
     if text.strip() not in TIMEZONES:
         raise Invalid(f"{text[:40]!r} is not a time zone: use a name like Europe/Vienna, or UTC", "timezone")
     return text.strip()
@@ -76,7 +77,7 @@ class Schedule:
 
     @property
     def options(self) -> str:
-        """For people, without full stop."""
+        """Which reboots and guest shutdowns the schedule allows, in words and without full stop."""
         if not self.restart_hosts:
             return "no node restarts"
         allowed = {
@@ -87,6 +88,7 @@ class Schedule:
         return ", ".join(words for words, chosen in allowed.items() if chosen)
 
     def opens_on(self, day: date) -> bool:
+        """Whether a window of the schedule opens on this day."""
         if list(Weekday)[day.weekday()] is not self.weekday:
             return False
         if self.week is Week.LAST:
@@ -128,20 +130,32 @@ class Run:
 
 
 def next_opening(schedule: Schedule, at: datetime, used: Container[str], zone: tzinfo | None) -> Opening:
-    """The first window that has not closed, and whose name is not `used`. `zone` None: the local one."""
-    return next(one for one in _openings(schedule, at, zone) if at < one.closes_at and one.name not in used)
+    """Return the first window that has not closed, and whose name is not `used`.
+
+    If `zone` is None, the local time zone counts.
+    """
+    return next(
+        opening
+        for opening in _openings(schedule, at, zone)
+        if at < opening.closes_at and opening.name not in used
+    )
 
 
 def last_closed(schedule: Schedule, since: datetime, at: datetime, zone: tzinfo | None) -> Opening | None:
-    """The last window that has closed between the two times."""
+    """Return the last window that has closed between the two times, or None."""
     closed = list(
-        takewhile(lambda one: one.closes_at <= at, _openings(schedule, max(since, at - 40 * DAY), zone))
+        takewhile(
+            lambda opening: opening.closes_at <= at, _openings(schedule, max(since, at - 40 * DAY), zone)
+        )
     )
     return closed[-1] if closed and closed[-1].closes_at > since else None
 
 
 def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator[Opening]:
+    """Yield the schedule's windows without end, beginning with the day before `at`."""
+
     def moment(day: date, clock: time) -> datetime:
+        """Convert a day and a time in the schedule's time zone to UTC."""
         # `timestamp` takes the first of two equal local times, and moves one that is skipped forward.
         return datetime.fromtimestamp(datetime.combine(day, clock, zone).timestamp(), UTC)
 
@@ -155,30 +169,33 @@ def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator
 
 
 def is_current(found: Updates | str | None) -> bool:
-    """The member is known to have nothing to install. Otherwise the checks of an update say what is wrong."""
+    """Whether the node is known to have nothing to install.
+
+    Otherwise the checks of an update say what is wrong.
+    """
     return isinstance(found, Updates) and not (found.packages or found.apt_errors or found.repository_errors)
 
 
 def suspension(failures: Sequence[Operation]) -> str:
-    """Why no scheduled update may start, without full stop. Empty: one may.
+    """List the failed or cancelled operations that suspend scheduled updates. Empty: an update may start.
 
-    `failures` are the updates and restarts that did not succeed, and that nobody has accepted. The same
-    packages could do the same to the next member.
+    `failures` are the updates and reboots that did not succeed, and that nobody has accepted. The same
+    packages could do the same to the next node. The text has no full stop.
     """
     return listed(
         [
-            f"{one.noun} {one.id} of {one.hostname} "
-            f"{'was cancelled' if one.outcome is Outcome.CANCELLED else 'failed'}"
-            for one in failures
+            f"{failure.noun} {failure.id} of {failure.hostname} "
+            f"{'was cancelled' if failure.outcome is Outcome.CANCELLED else 'failed'}"
+            for failure in failures
         ]
     )
 
 
 def keeps_running(own: Guest, outlook: Outlook) -> bool:
-    """Whether provd, in the guest `own`, goes on by itself if its member restarts as in `outlook`.
+    """Whether provd, in the guest `own`, goes on by itself if its node reboots as in `outlook`.
 
-    It does after a live migration, and after its container has moved. Without an expected restart, `outlook`
-    has no plan for the guests.
+    It does after a live migration, and after its container has moved. Without an expected reboot, `outlook`
+    has no plan for the guests, and the result is false.
     """
-    stopped = (*outlook.shut_down, *(one for one in outlook.moved_with_restart if one.kind != "lxc"))
-    return outlook.restarts and all(one.vmid != own.vmid for one in stopped)
+    stopped = (*outlook.shut_down, *(guest for guest in outlook.moved_with_restart if guest.kind != "lxc"))
+    return outlook.restarts and all(guest.vmid != own.vmid for guest in stopped)

@@ -14,6 +14,7 @@ class Support:
         return at.date() > self.last_day
 
     def message(self, nodes: str) -> str:
+        """Return a sentence that says that this release gets no more security updates on `nodes`."""
         return (
             f"The support of Proxmox VE {self.major} ended in {self.last_day:%B %Y}, so there are no "
             f"security updates for it on {nodes}."
@@ -21,6 +22,7 @@ class Support:
 
     @property
     def advice(self) -> str:
+        """A sentence that points to the upgrade guide for the next major release."""
         guide = f"https://pve.proxmox.com/wiki/Upgrade_from_{self.major}_to_{self.major + 1}"
         return f"Follow {guide} on one node at a time."
 
@@ -30,10 +32,11 @@ _ANNOUNCED = (Support(7, date(2024, 7, 31)), Support(8, date(2026, 8, 31)))
 
 
 def support_of(release: str) -> Support | None:
-    """For a release like `8.4.1`. None: provd knows of no end."""
-    return next((one for one in _ANNOUNCED if release.partition(".")[0] == str(one.major)), None)
+    """Return the end of support for a release like `8.4.1`, or None if provd knows of none."""
+    return next((support for support in _ANNOUNCED if release.partition(".")[0] == str(support.major)), None)
 
 
 def ended_support(release: str, at: datetime) -> Support | None:
+    """Return the release's end of support if that has passed at `at`, or else None."""
     support = support_of(release)
     return support if support is not None and support.has_ended(at) else None

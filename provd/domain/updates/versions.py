@@ -7,7 +7,7 @@ from itertools import zip_longest
 from attrs import frozen
 
 Versions = Mapping[str, str]
-"""Of installed packages, by name."""
+"""The versions of installed packages, by name."""
 
 RUN_MACHINES = ("pve-qemu-kvm", "qemu-server")
 """A running virtual machine keeps its machine version, which older versions of these may not know."""
@@ -29,7 +29,10 @@ class Lag:
 
 
 def lags(own: Versions, others: Versions, names: Collection[str] | None = None) -> list[Lag]:
-    """A package that only one side has is no lag."""
+    """Return the packages that are older in `own` than in `others`, optionally only those in `names`.
+
+    A package that only one side has does not count.
+    """
     return [
         Lag(name, own[name], wanted)
         for name, wanted in others.items()
@@ -38,13 +41,13 @@ def lags(own: Versions, others: Versions, names: Collection[str] | None = None) 
 
 
 def newest(nodes: Iterable[Versions]) -> Versions:
-    """The highest version of each package of Proxmox VE, because guests can come from any node."""
-    found: dict[str, str] = {}
+    """Return the highest version of each package of Proxmox VE, because guests can come from any node."""
+    highest: dict[str, str] = {}
     for versions in nodes:
         for name, version in versions.items():
-            if _OF_PROXMOX.fullmatch(name) and (name not in found or is_older(found[name], version)):
-                found[name] = version
-    return found
+            if _OF_PROXMOX.fullmatch(name) and (name not in highest or is_older(highest[name], version)):
+                highest[name] = version
+    return highest
 
 
 def may_lack_machine(machine: str, own: Versions, others: Versions) -> bool:
@@ -61,9 +64,9 @@ def may_lack_machine(machine: str, own: Versions, others: Versions) -> bool:
     return is_older(qemu, pinned[1])
 
 
-def is_older(one: str, other: str) -> bool:
-    """By the rules of deb-version(7)."""
-    for part, other_part in zip(_parts(one), _parts(other), strict=True):
+def is_older(version: str, other: str) -> bool:
+    """Whether `version` is older than `other`, by the rules of deb-version(7)."""
+    for part, other_part in zip(_parts(version), _parts(other), strict=True):
         for run, other_run in zip_longest(_runs(part), _runs(other_part), fillvalue=([0], 0)):
             if run != other_run:
                 return run < other_run
@@ -71,14 +74,17 @@ def is_older(one: str, other: str) -> bool:
 
 
 def _parts(version: str) -> tuple[str, str, str]:
-    """Epoch, upstream version and revision."""
+    """Split a Debian version into epoch, upstream version and revision."""
     epoch, rest = version.split(":", 1) if ":" in version else ("", version)
     upstream, revision = rest.rsplit("-", 1) if "-" in rest else (rest, "")
     return epoch, upstream, revision
 
 
 def _runs(part: str) -> list[tuple[list[int], int]]:
-    """Pairs of text and number. A tilde sorts before the end of a text, and letters before other signs."""
+    """Split a part of a Debian version into sortable pairs of text and number.
+
+    A tilde sorts before the end of a text, and letters before other signs.
+    """
     return [
         (
             [-1 if char == "~" else ord(char) + 256 * (not char.isalpha()) for char in text] + [0],

@@ -18,9 +18,12 @@ from provd.domain.recovery.forecast.result import (
 )
 
 CONFIRM_AFTER = timedelta(minutes=30)
-"""A storage that fails to answer once can cause anything but a loss. So a later round has to agree."""
+"""How long until a later round confirms a flaw. A storage that fails once can cause anything but a loss."""
 WHILE_AWAY = timedelta(days=2)
-"""A node that is away puts obstacles in the way of the others, and the owner knows of that node."""
+"""The same delay for obstacles and notes while a node is away.
+
+That node causes obstacles for the others, and the owner knows of it.
+"""
 REMEMBERED = timedelta(days=7)
 """A round that could not see everything forgets only what has been missing for this long.
 
@@ -42,7 +45,7 @@ _ONLY_DISK = f" {Failure.SYSTEM_DISK}"
 @frozen
 class Flaw:
     key: str
-    """That of a guest has no node, storage or age in it, so it stays when the guest migrates."""
+    """Identifies the flaw. That of a guest has no node, storage or age in it, so it survives a migration."""
     severity: Severity
     sentence: str
 
@@ -55,23 +58,28 @@ class Told:
 
 @frozen
 class Known:
-    """By the key of each flaw."""
+    """The flaws that the owner was told about, and the unconfirmed ones, by the key of each flaw."""
 
     told: Mapping[str, Told] = field(factory=dict)
     suspected: Mapping[str, datetime] = field(factory=dict)
-    """From when on a round confirms it."""
+    """The time from which a round confirms each flaw."""
 
     def wants_confirmation(self, last_round: datetime, at: datetime) -> bool:
+        """Whether a suspected flaw has become due for confirmation since the last round of forecasts."""
         return any(last_round < due <= at for due in self.suspected.values())
 
 
 def compare(known: Known | None, forecasts: Sequence[NodeForecast], at: datetime) -> tuple[Known, list[Flaw]]:
-    """What is known afterwards, and the news. The first result is told without its notes."""
+    """Compare new forecasts with the known flaws. Return the updated record, and the flaws to notify about.
+
+    A new or worse flaw other than a loss waits for a later round to confirm it. The first result is told at
+    once, without its notes.
+    """
     old, news = known or Known(), dict[str, Flaw]()
     told, suspected = dict[str, Told](), dict[str, datetime]()
-    is_away = any(one.problem for one in forecasts)
-    fresh = [one for one in forecasts if not one.problem]
-    for key, flaw in _flaws(fresh).items():
+    is_away = any(forecast.problem for forecast in forecasts)
+    current = [forecast for forecast in forecasts if not forecast.problem]
+    for key, flaw in _flaws(current).items():
         can_wait = is_away and flaw.severity in (Severity.OBSTACLE, Severity.NOTE)
         latest = at + (WHILE_AWAY if can_wait else CONFIRM_AFTER)
         before, due = old.told.get(key), min(old.suspected.get(key, latest), latest)
@@ -85,50 +93,67 @@ def compare(known: Known | None, forecasts: Sequence[NodeForecast], at: datetime
             news[key] = flaw
         else:
             suspected[key] = due
-    homes = {one.vmid: one.node for one in guests_in(fresh)}
-    present = _flaws(_without_moved(one, homes) for one in forecasts)
+    homes = {guest.vmid: guest.node for guest in guests_in(current)}
+    present = _flaws(_without_moved(forecast, homes) for forecast in forecasts)
     suspected = {
         key: due for key, due in old.suspected.items() if key in present and key not in told
     } | suspected
-    is_partial = is_away or any(one.severity is Severity.UNKNOWN for one in present.values())
-    doubtful = {one.vmid for one in guests_in(fresh) if Severity.UNKNOWN in dict(_exposed(one)).values()}
+    is_partial = is_away or any(flaw.severity is Severity.UNKNOWN for flaw in present.values())
+    doubtful = {
+        guest.vmid for guest in guests_in(current) if Severity.UNKNOWN in dict(_exposed(guest)).values()
+    }
     seen_whole = tuple(f"{vmid} " for vmid in homes.keys() - doubtful)
-    for key, one in old.told.items():
-        may_return = one.severity is Severity.NOTE or (is_partial and not key.startswith(seen_whole))
+    for key, entry in old.told.items():
+        may_return = entry.severity is Severity.NOTE or (is_partial and not key.startswith(seen_whole))
         if key in present:
-            told.setdefault(key, evolve(one, seen_at=at))
-        elif may_return and abs(at - one.seen_at) < REMEMBERED:
-            told[key] = one
+            told.setdefault(key, evolve(entry, seen_at=at))
+        elif may_return and abs(at - entry.seen_at) < REMEMBERED:
+            told[key] = entry
     return Known(told, suspected), list(news.values())
 
 
 def _without_moved(forecast: NodeForecast, homes: Mapping[int, str]) -> NodeForecast:
-    """The last result of a dead node still has the guests that were rescued from it."""
+    """Return the forecast without the guests that `homes` places on another node.
+
+    The last result of a dead node still has the guests that were rescued from it.
+    """
     scenarios = (
-        evolve(one, guests=tuple(it for it in one.guests if homes.get(it.vmid, it.node) == it.node))
-        for one in forecast.scenarios
+        evolve(
+            scenario,
+            guests=tuple(
+                guest for guest in scenario.guests if homes.get(guest.vmid, guest.node) == guest.node
+            ),
+        )
+        for scenario in forecast.scenarios
     )
     return evolve(forecast, scenarios=tuple(scenarios))
 
 
 def announcement(news: Sequence[Flaw]) -> str:
-    said = list(dict.fromkeys(one.sentence for one in news))
-    more = [f"And {len(said) - MOST_SAID} more."] if said[MOST_SAID:] else []
-    return " ".join([*said[:MOST_SAID], *more, "`provd recovery check` shows the next steps."])
+    """Return the text of the notification about new flaws: the first `MOST_SAID`, and where to read on."""
+    sentences = list(dict.fromkeys(flaw.sentence for flaw in news))
+    more = [f"And {len(sentences) - MOST_SAID} more."] if sentences[MOST_SAID:] else []
+    return " ".join([*sentences[:MOST_SAID], *more, "`provd recovery check` shows the next steps."])
 
 
 def _flaws(forecasts: Iterable[NodeForecast]) -> dict[str, Flaw]:
-    """The worst comes first."""
-    each = (flaw for one in forecasts for it in one.scenarios for flaw in _of_scenario(one.node, it))
-    found: dict[str, Flaw] = {}
-    for flaw in sorted(each, key=lambda one: one.severity.rank):
-        found.setdefault(flaw.key, flaw)
-    return found
+    """Return the flaws of all forecasts by key, the worst first. Each key keeps its worst flaw."""
+    each = (
+        flaw
+        for forecast in forecasts
+        for scenario in forecast.scenarios
+        for flaw in _of_scenario(forecast.node, scenario)
+    )
+    worst: dict[str, Flaw] = {}
+    for flaw in sorted(each, key=lambda flaw: flaw.severity.rank):
+        worst.setdefault(flaw.key, flaw)
+    return worst
 
 
 def _of_scenario(node: str, scenario: Scenario) -> Iterator[Flaw]:
-    expendable = {one.vmid for one in scenario.guests if one.is_expendable}
-    for guest in (one for one in scenario.guests if not one.is_expendable):
+    """Yield the flaws of one failure of the node: endangered guest volumes, and effects that have advice."""
+    expendable = {guest.vmid for guest in scenario.guests if guest.is_expendable}
+    for guest in (guest for guest in scenario.guests if not guest.is_expendable):
         for slot, severity in _exposed(guest):
             is_part = guest.way is not Way.NONE and severity in _LACKS.values()
             what = f"{slot} of {guest.label}" if is_part else guest.label
@@ -137,21 +162,29 @@ def _of_scenario(node: str, scenario: Scenario) -> Iterator[Flaw]:
             if scenario.failure is Failure.SYSTEM_DISK:
                 sentence = f"Even if only the system disk of {node} died, {what} {_SAID[severity]}."
                 yield Flaw(key + _ONLY_DISK, severity, sentence)
-    for one in (*scenario.stops, *scenario.obstacles):
-        if one.advice:
+    for effect in (*scenario.stops, *scenario.obstacles):
+        if effect.advice:
             # The router, provd and the receivers of its alarms can migrate.
-            can_move = one in scenario.stops and one.name != "quorum"
-            place = one.advice if one.name == "alarm" else "" if can_move else node
-            subjects = [str(it) for it in one.guests if it not in expendable] if one.guests else [place]
-            yield from (Flaw(f"{one.name} {it}", one.severity, one.message) for it in subjects)
+            can_move = effect in scenario.stops and effect.name != "quorum"
+            place = effect.advice if effect.name == "alarm" else "" if can_move else node
+            subjects = (
+                [str(vmid) for vmid in effect.guests if vmid not in expendable] if effect.guests else [place]
+            )
+            yield from (
+                Flaw(f"{effect.name} {subject}", effect.severity, effect.message) for subject in subjects
+            )
 
 
 def _exposed(guest: GuestForecast) -> Iterator[tuple[str, Severity]]:
-    needed = [one for one in guest.volumes if not one.is_expendable]
-    for one in needed:
-        if not one.is_saved or one.cause is not None:
+    """Yield the key or path of each needed volume that lacks a good copy, with the severity.
+
+    An empty key stands for a guest that would not come back although its volumes are saved.
+    """
+    needed = [volume for volume in guest.volumes if not volume.is_expendable]
+    for volume in needed:
+        if not volume.is_saved or volume.cause is not None:
             # Several directories can have the same key.
-            slot = one.name if one.name.startswith("/") else one.key
-            yield slot, severity_of(guest, one)
-    if guest.way is Way.NONE and all(one.is_saved for one in needed):
+            slot = volume.name if volume.name.startswith("/") else volume.key
+            yield slot, severity_of(guest, volume)
+    if guest.way is Way.NONE and all(volume.is_saved for volume in needed):
         yield "", _LACKS[guest.origin]

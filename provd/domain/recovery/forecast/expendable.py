@@ -14,6 +14,8 @@ EXCLUDE_PATH = "exclude-path"
 
 @frozen(kw_only=True)
 class Mark:
+    """The owner's statement that a guest, or one of its volumes, is expendable."""
+
     vmid: int
     name: str
     identity: str
@@ -26,46 +28,63 @@ class Mark:
 
     @property
     def label(self) -> str:
+        """The marked guest or volume as people read it."""
         guest = guest_label(self.vmid, self.name)
         return f"{self.key} of {guest} ({self.volume})" if self.key else guest
 
     def covers(self, guest: GuestForecast, volume: VolumeForecast | None = None) -> bool:
+        """Whether the mark is for this volume of the guest or, without `volume`, for the whole guest."""
         part = (volume.key, volume.name) if volume is not None else ("", "")
         return (self.vmid, self.identity, self.key, self.volume) == (guest.vmid, identity_of(guest), *part)
 
     def is_in(self, guest: GuestForecast) -> bool:
-        return any(self.covers(guest, one) for one in (None, *guest.volumes))
+        """Whether the mark is for this guest, or for one of its volumes."""
+        return any(self.covers(guest, volume) for volume in (None, *guest.volumes))
 
 
 def identity_of(guest: GuestForecast) -> str:
+    """Return what tells the guest from a later one with its ID: its identity, or else its kind and name."""
     return guest.identity or f"{guest.kind} {guest.name}"
 
 
 def guests_in(forecasts: Iterable[NodeForecast]) -> Iterator[GuestForecast]:
-    """Once for each failure that affects them."""
-    return (guest for one in forecasts for scenario in one.scenarios for guest in scenario.guests)
+    """Yield the guests of all forecasts, once for each failure that affects them."""
+    return (guest for forecast in forecasts for scenario in forecast.scenarios for guest in scenario.guests)
 
 
 def with_marks(forecast: NodeForecast, marks: Collection[Mark]) -> NodeForecast:
+    """Return the forecast with the marked guests and volumes flagged as expendable."""
+
     def marked(guest: GuestForecast) -> GuestForecast:
-        if not (own := [one for one in marks if one.vmid == guest.vmid]):
+        """Return the guest with its marks applied. It is expendable too if all its volumes are."""
+        if not (own := [mark for mark in marks if mark.vmid == guest.vmid]):
             return guest
         volumes = [
-            evolve(it, is_expendable=any(one.covers(guest, it) for one in own)) for it in guest.volumes
+            evolve(volume, is_expendable=any(mark.covers(guest, volume) for mark in own))
+            for volume in guest.volumes
         ]
-        is_whole = any(one.covers(guest) for one in own) or {it.is_expendable for it in volumes} == {True}
+        is_whole = any(mark.covers(guest) for mark in own) or {
+            volume.is_expendable for volume in volumes
+        } == {True}
         return evolve(guest, volumes=tuple(volumes), is_expendable=is_whole)
 
-    scenarios = (evolve(one, guests=tuple(map(marked, one.guests))) for one in forecast.scenarios)
+    scenarios = (
+        evolve(scenario, guests=tuple(map(marked, scenario.guests))) for scenario in forecast.scenarios
+    )
     return evolve(forecast, scenarios=tuple(scenarios))
 
 
-def has_ended(mark: Mark, fresh: Iterable[NodeForecast], vmids: Collection[int]) -> bool:
-    """Whether its guest or volume is gone. `vmids` are all guests of the cluster."""
-    found = [one for one in guests_in(fresh) if one.vmid == mark.vmid]
-    unread = (it for one in found for it in one.volumes if it.cause and it.cause.reason is Reason.UNSEEN)
-    if any(one.key == mark.key for one in unread):
+def has_ended(mark: Mark, current: Iterable[NodeForecast], vmids: Collection[int]) -> bool:
+    """Whether the guest or volume of the mark is gone. `vmids` are all guests of the cluster."""
+    guests = [guest for guest in guests_in(current) if guest.vmid == mark.vmid]
+    unread = (
+        volume
+        for guest in guests
+        for volume in guest.volumes
+        if volume.cause and volume.cause.reason is Reason.UNSEEN
+    )
+    if any(volume.key == mark.key for volume in unread):
         return False
-    if mark.key == EXCLUDE_PATH and not any(one.backup for one in found):
+    if mark.key == EXCLUDE_PATH and not any(guest.backup for guest in guests):
         mark = evolve(mark, key="", volume="")
-    return not any(map(mark.is_in, found)) if found else mark.vmid not in vmids
+    return not any(map(mark.is_in, guests)) if guests else mark.vmid not in vmids

@@ -56,33 +56,40 @@ class Gap:
 
 
 def gaps_of(forecasts: Sequence[NodeForecast]) -> list[Gap]:
-    """The worst comes first."""
-    found = [*_of_volumes(forecasts), *_of_problems(forecasts), *_of_effects(forecasts)]
-    return sorted(found, key=lambda one: one.severity.rank)
+    """Return the gaps in the forecasts, grouped by their cause, the worst first."""
+    gaps = [*_of_volumes(forecasts), *_of_problems(forecasts), *_of_effects(forecasts)]
+    return sorted(gaps, key=lambda gap: gap.severity.rank)
 
 
 def risk_of(forecast: NodeForecast) -> Severity | None:
-    """None: provd has looked, and the node is not at risk."""
-    found = [one.severity for one in gaps_of([forecast])]
+    """Return the worst severity among the node's gaps and guests.
+
+    None: it was checked, and is not at risk.
+    """
+    severities = [gap.severity for gap in gaps_of([forecast])]
     for scenario in forecast.scenarios:
-        found += [_OF_OUTCOME[one.outcome] for one in scenario.guests if one.outcome in _OF_OUTCOME]
-    return None if (risk := _worst(found)) is Severity.NOTE else risk
+        severities += [
+            _OF_OUTCOME[guest.outcome] for guest in scenario.guests if guest.outcome in _OF_OUTCOME
+        ]
+    return None if (risk := _worst(severities)) is Severity.NOTE else risk
 
 
 def _worst(severities: Iterable[Severity]) -> Severity:
-    return min(severities, key=lambda one: one.rank, default=Severity.NOTE)
+    """Return the worst of the severities, or `NOTE` if there are none."""
+    return min(severities, key=lambda severity: severity.rank, default=Severity.NOTE)
 
 
 def severity_of(guest: GuestForecast, volume: VolumeForecast) -> Severity:
-    """For a volume that has no recent copy within reach."""
+    """Return how serious it is that this volume has no recent backup or replica within reach."""
     with_copy = Severity.OBSTACLE if guest.way is Way.BY_HAND else Severity.OUTDATED
     return _OF_ORIGIN.get(volume.origin, with_copy)
 
 
 def _of_volumes(forecasts: Sequence[NodeForecast]) -> Iterator[Gap]:
+    """Yield one gap for each cause of volumes without a recent copy. Expendable ones are left out."""
     groups = defaultdict[Cause, list[Exposed]](list)
     for forecast in forecasts:
-        for guest in (one for scenario in forecast.scenarios for one in scenario.guests):
+        for guest in (guest for scenario in forecast.scenarios for guest in scenario.guests):
             for volume in guest.volumes:
                 if volume.cause is not None and not guest.is_expendable and not volume.is_expendable:
                     groups[volume.cause].append(Exposed(forecast.node, guest, volume))
@@ -91,20 +98,21 @@ def _of_volumes(forecasts: Sequence[NodeForecast]) -> Iterator[Gap]:
         yield Gap(
             name=cause.reason.value,
             subject=cause.subject,
-            severity=_worst(severity_of(one.guest, one.volume) for one in exposed),
+            severity=_worst(severity_of(item.guest, item.volume) for item in exposed),
             message=step.message,
             advice=step.advice,
             commands=step.commands,
-            nodes=tuple(dict.fromkeys(one.node for one in exposed)),
-            guests=tuple(sorted({one.guest.vmid for one in exposed})),
+            nodes=tuple(dict.fromkeys(item.node for item in exposed)),
+            guests=tuple(sorted({item.guest.vmid for item in exposed})),
         )
 
 
 def _of_problems(forecasts: Sequence[NodeForecast]) -> Iterator[Gap]:
+    """Yield one gap for each reason why nodes have no current forecast."""
     groups = defaultdict[str, list[str]](list)
-    for one in forecasts:
-        if one.problem or not one.scenarios:
-            groups[one.problem or NOT_YET].append(one.node)
+    for forecast in forecasts:
+        if forecast.problem or not forecast.scenarios:
+            groups[forecast.problem or NOT_YET].append(forecast.node)
     for problem, nodes in groups.items():
         advice, href = _OF_PROBLEM.get(problem, (_CHECK_AGAIN, ""))
         yield Gap(
@@ -118,26 +126,31 @@ def _of_problems(forecasts: Sequence[NodeForecast]) -> Iterator[Gap]:
 
 
 def _of_effects(forecasts: Sequence[NodeForecast]) -> Iterator[Gap]:
+    """Yield one gap for each group of effects with the same name and advice.
+
+    Effects without advice, or that only concern expendable guests, are left out.
+    """
     groups = defaultdict[tuple[str, str], list[tuple[str, Effect]]](list)
     for forecast in forecasts:
         for scenario in forecast.scenarios:
-            expendable = {one.vmid for one in scenario.guests if one.is_expendable}
-            for one in (*scenario.stops, *scenario.obstacles):
-                if one.advice and not (one.guests and expendable.issuperset(one.guests)):
-                    groups[one.name, one.advice].append((forecast.node, one))
+            expendable = {guest.vmid for guest in scenario.guests if guest.is_expendable}
+            for effect in (*scenario.stops, *scenario.obstacles):
+                if effect.advice and not (effect.guests and expendable.issuperset(effect.guests)):
+                    groups[effect.name, effect.advice].append((forecast.node, effect))
     for (name, advice), found in groups.items():
-        effects = [one for _, one in found]
+        effects = [effect for _, effect in found]
         yield Gap(
             name=name,
-            severity=_worst(one.severity for one in effects),
-            message=_joined(list(dict.fromkeys(one.message for one in effects))),
+            severity=_worst(effect.severity for effect in effects),
+            message=_joined(list(dict.fromkeys(effect.message for effect in effects))),
             advice=advice,
             href=effects[0].href,
             nodes=tuple(dict.fromkeys(node for node, _ in found)),
-            guests=tuple(sorted({vmid for one in effects for vmid in one.guests})),
+            guests=tuple(sorted({vmid for effect in effects for vmid in effect.guests})),
         )
 
 
 def _joined(messages: Sequence[str]) -> str:
+    """Join up to three messages. Of more than three, keep the first two and count the rest."""
     more = [f"There are {len(messages) - 2} more such cases."] if messages[3:] else messages[2:]
     return " ".join([*messages[:2], *more])

@@ -16,7 +16,7 @@ class Failure(StrEnum):
 
 
 class Severity(StrEnum):
-    """The worst comes first."""
+    """How serious a gap is. The worst comes first."""
 
     LOSS = "loss"
     UNKNOWN = "unknown"
@@ -28,6 +28,7 @@ class Severity(StrEnum):
 
     @property
     def rank(self) -> int:
+        """The position in the order of severities: 0 is the worst."""
         return list(Severity).index(self)
 
 
@@ -56,7 +57,7 @@ class Way(StrEnum):
 
 
 class Outcome(StrEnum):
-    """The worst comes first."""
+    """What would become of a guest. The worst comes first."""
 
     LOST = "lost"
     INCOMPLETE = "incomplete"
@@ -107,7 +108,7 @@ class Cause:
     storage: str = ""
     """One for backups that survives the node. Empty: there is none, or none is needed."""
     is_disabled: bool = False
-    """The replication job is disabled, so its replica is set aside."""
+    """The replication job is disabled, so its replica is not used."""
 
 
 @frozen(kw_only=True)
@@ -129,10 +130,12 @@ class VolumeForecast:
 
     @property
     def is_unused(self) -> bool:
+        """Whether the volume is a detached disk (`unusedN`) of its guest."""
         return self.key.startswith("unused")
 
     @property
     def is_saved(self) -> bool:
+        """Whether the volume's data is known to survive, in place or in a backup or replica."""
         return self.origin not in (Origin.UNKNOWN, Origin.NOTHING)
 
 
@@ -166,34 +169,48 @@ class GuestForecast:
 
     @property
     def origin(self) -> Origin:
-        """The worst one among the volumes with which it comes."""
+        """The worst source of data among the volumes with which the guest comes back.
+
+        For a guest that does not come back, it is `NOTHING` or `UNKNOWN`.
+        """
         if self.way is Way.NONE:
-            is_open = all(one.is_saved for one in self.volumes) or self._has(Origin.UNKNOWN)
+            is_open = all(volume.is_saved for volume in self.volumes) or self._has(Origin.UNKNOWN)
             return Origin.UNKNOWN if is_open else Origin.NOTHING
-        saved = (one.origin for one in self.volumes if one.is_saved)
+        saved = (volume.origin for volume in self.volumes if volume.is_saved)
         return max(saved, key=list(Origin).index, default=Origin.SHARED)
 
     @property
     def data_at(self) -> datetime | None:
-        """Of the oldest volume that it uses."""
-        return min((one.data_at for one in self.volumes if one.data_at and not one.is_unused), default=None)
+        """The time of the oldest backup or replica among its attached volumes.
+
+        None: none comes from a copy.
+        """
+        return min(
+            (volume.data_at for volume in self.volumes if volume.data_at and not volume.is_unused),
+            default=None,
+        )
 
     @property
     def outcome(self) -> Outcome:
+        """What would become of the guest.
+
+        Anything but a full return is `EXPENDABLE` for an expendable guest.
+        """
         if self.way is Way.NONE:
-            found = Outcome.UNKNOWN if self.origin is Origin.UNKNOWN else Outcome.LOST
+            outcome = Outcome.UNKNOWN if self.origin is Origin.UNKNOWN else Outcome.LOST
         elif self._has(Origin.NOTHING):
-            found = Outcome.INCOMPLETE
+            outcome = Outcome.INCOMPLETE
         elif self._has(Origin.UNKNOWN):
-            found = Outcome.UNKNOWN
+            outcome = Outcome.UNKNOWN
         elif self.way is Way.BY_HAND:
-            found = Outcome.BY_HAND
+            outcome = Outcome.BY_HAND
         else:
             return Outcome.COMES_BACK
-        return Outcome.EXPENDABLE if self.is_expendable else found
+        return Outcome.EXPENDABLE if self.is_expendable else outcome
 
     def _has(self, origin: Origin) -> bool:
-        return any(one.origin is origin and not one.is_expendable for one in self.volumes)
+        """Whether a volume that is not expendable has this origin."""
+        return any(volume.origin is origin and not volume.is_expendable for volume in self.volumes)
 
 
 @frozen(kw_only=True)
@@ -244,10 +261,11 @@ class NodeForecast:
     problem: str = ""
     """Why the result is missing or not current, as a clause. Then nothing counts as safe."""
     settings_at: datetime | None = None
-    """When the saved settings of the node were last current. None: there are none."""
+    """When the configuration backup of the node was last current. None: there is none."""
     lowers_votes: bool = False
     """A rescue or a replacement needs the consent to lower the expected votes."""
     backup_places: tuple[BackupPlace, ...] = ()
 
     def scenario(self, failure: Failure) -> Scenario | None:
-        return next((one for one in self.scenarios if one.failure is failure), None)
+        """Return the scenario for this kind of failure, or None if there is no result."""
+        return next((scenario for scenario in self.scenarios if scenario.failure is failure), None)

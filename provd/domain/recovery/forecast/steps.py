@@ -16,7 +16,7 @@ _JOBS = "Under Datacenter > Backup in Proxmox VE"
 @frozen
 class Command:
     node: str
-    """Run it there, as root."""
+    """The node on which to run it, as root."""
     line: str
 
 
@@ -29,28 +29,39 @@ class Step:
 
 @frozen
 class Exposed:
+    """A guest's volume that would lack a recent copy if a node died."""
+
     node: str
-    """The one whose death is assumed."""
+    """The node whose failure is assumed."""
     guest: GuestForecast
     volume: VolumeForecast
 
 
 def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
-    guests = sorted({one.guest.vmid: one.guest for one in exposed}.values(), key=lambda one: one.vmid)
-    names, nodes = listed([one.label for one in guests], MOST_NAMED), sorted({one.node for one in exposed})
-    each = (f"{one.volume.key} of {one.guest.label} ({one.volume.name})" for one in exposed)
+    """Return the message, advice and shell commands that fix this cause for the exposed volumes."""
+    guests = sorted({item.guest.vmid: item.guest for item in exposed}.values(), key=lambda guest: guest.vmid)
+    names, nodes = (
+        listed([guest.label for guest in guests], MOST_NAMED),
+        sorted({item.node for item in exposed}),
+    )
+    each = (f"{item.volume.key} of {item.guest.label} ({item.volume.name})" for item in exposed)
     volumes = listed(list(dict.fromkeys(each)), MOST_NAMED)
     subject, lack = cause.subject, f"There is no recent and complete backup of {names}"
     job, run = f"/cluster/backup/{subject}", tuple(_back_up(guests, cause.storage))
 
     def pvesh(*arguments: str) -> tuple[Command, ...]:
+        """Return a `pvesh` command for the first guest's node, followed by the commands that back the guests
+        up.
+        """
         return (Command(guests[0].node, shlex.join(["pvesh", *arguments])), *run)
 
     match cause.reason:
         case Reason.NO_JOB | Reason.STORAGE_DIES:
-            vmids = ",".join(str(one.vmid) for one in guests)
+            vmids = ",".join(str(guest.vmid) for guest in guests)
             return Step(
-                _dies(subject, names, nodes) if subject else f"{lack}, and provd found no job for that.",
+                _storage_dies_message(subject, names, nodes)
+                if subject
+                else f"{lack}, and provd found no job for that.",
                 f"{_JOBS}, add a job that saves {names} to {cause.storage}, and press “Run now”. "
                 "Without a retention in the job or the storage, its backups pile up.",
                 pvesh(
@@ -68,7 +79,7 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
             )
         case Reason.NO_STORAGE:
             return Step(
-                _dies(subject, names, nodes) if subject else f"{lack} on another machine.",
+                _storage_dies_message(subject, names, nodes) if subject else f"{lack} on another machine.",
                 "Under Datacenter > Storage in Proxmox VE, add a NAS or a Proxmox Backup Server on another "
                 "machine. Then add a backup job for it, and press “Run now”.",
             )
@@ -118,13 +129,13 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 "If you save it in another way, leave “Backup” unticked, and mark it as expendable.",
             )
         case Reason.EXCLUDED:
-            locked = listed([one.label for one in guests if _refuses_edits(one)], MOST_NAMED)
+            locked = listed([guest.label for guest in guests if _refuses_edits(guest)], MOST_NAMED)
             first = f"Turn “Protection” off meanwhile, under Options of {locked}. " if locked else ""
             return Step(
                 f"Backups leave out {volumes}.",
                 "In Proxmox VE, edit each such volume under Hardware or Resources, and tick “Backup”. "
                 f"A running container needs a restart for that. {first}Then back the guest up.",
-                (*(it for one in guests for it in _include(one, exposed)), *run),
+                (*(command for guest in guests for command in _include(guest, exposed)), *run),
             )
         case Reason.MISSING:
             return Step(
@@ -145,11 +156,12 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 "If you save it in another way, mark it as expendable.",
             )
         case Reason.PATHS:
-            paths = listed(sorted({one.volume.name for one in exposed}), MOST_NAMED)
-            homes = sorted({one.node for one in guests})
+            paths = listed(sorted({item.volume.name for item in exposed}), MOST_NAMED)
+            homes = sorted({guest.node for guest in guests})
             where = f"the backup job {subject}" if subject else f"/etc/vzdump.conf of {listed(homes)}"
             edits = (
-                Command(one, "sed -i '/^[[:space:]]*exclude-path:/s/^/#/' /etc/vzdump.conf") for one in homes
+                Command(home, "sed -i '/^[[:space:]]*exclude-path:/s/^/#/' /etc/vzdump.conf")
+                for home in homes
             )
             return Step(
                 f"The backups of {names} leave out {paths}, because {where} says so.",
@@ -191,36 +203,48 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
 
 
 def shared_id_advice(storages: str) -> str:
+    """Return the advice for backup storages on which another cluster may use the same guest IDs."""
     return (
         f"If another cluster saves a guest with the same ID to {storages}, give each cluster its own "
         "namespace or directory there. Otherwise the retention of one deletes the backups of the other."
     )
 
 
-def _dies(storage: str, names: str, nodes: Sequence[str]) -> str:
+def _storage_dies_message(storage: str, names: str, nodes: Sequence[str]) -> str:
+    """Return a sentence that says that the guests' backups are on a storage that fails with their node."""
     node = "their node" if nodes[1:] else nodes[0]
     return f"The backups of {names} are on {storage}, which cannot be read without {node}."
 
 
 def _back_up(guests: Sequence[GuestForecast], storage: str) -> Iterator[Command]:
-    """By default, vzdump deletes older backups."""
-    for node in sorted({one.node for one in guests if storage}):
-        vmids = [str(one.vmid) for one in guests if one.node == node]
+    """Yield one `vzdump` command per node that backs up its guests to `storage`, if one is given.
+
+    The commands keep all older backups, which vzdump would delete by default.
+    """
+    for node in sorted({guest.node for guest in guests if storage}):
+        vmids = [str(guest.vmid) for guest in guests if guest.node == node]
         options = ["--storage", storage, "--compress", "zstd", "--prune-backups", "keep-all=1"]
         yield Command(node, shlex.join(["vzdump", *vmids, *options]))
 
 
 def _refuses_edits(guest: GuestForecast) -> bool:
-    """The protection of a virtual machine only refuses to remove a disk."""
+    """Whether the guest is a protected container, whose volumes cannot be edited.
+
+    The protection of a virtual machine only refuses to remove a disk.
+    """
     return guest.kind == "lxc" and guest.is_protected
 
 
 def _include(guest: GuestForecast, exposed: Sequence[Exposed]) -> Iterator[Command]:
-    """The command reads the volume itself, because that may have moved since the forecast."""
+    """Yield the commands that set `backup=1` on the guest's exposed volumes.
+
+    They lift a container's protection meanwhile, and reboot it if it runs. Each command reads the volume
+    itself, because that may have moved since the forecast.
+    """
     program, vmid = program_of(guest.kind), guest.vmid
     if is_locked := _refuses_edits(guest):
         yield Command(guest.node, f"pct set {vmid} --protection 0")
-    for key in sorted({one.volume.key for one in exposed if one.guest.vmid == vmid}):
+    for key in sorted({item.volume.key for item in exposed if item.guest.vmid == vmid}):
         present = f"{program} config {vmid} | sed -n 's/,backup=[^,]*//; s/^{key}: //p'"
         yield Command(guest.node, f'{program} set {vmid} --{key} "$({present}),backup=1"')
     if is_locked:

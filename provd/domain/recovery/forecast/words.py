@@ -55,78 +55,94 @@ _FINE = (Outcome.COMES_BACK, Outcome.EXPENDABLE)
 
 
 def ask_forecast(node: str) -> str:
-    """For whoever tries a rescue or a replacement on a node that runs."""
+    """Return a hint at `provd recovery check`, for whoever tries to rescue or replace a node that runs."""
     return f"`provd recovery check {node.lower()}` says what would happen if it died."
 
 
 def at_risk(forecasts: Sequence[NodeForecast]) -> list[str]:
-    """The nodes whose last result has a gap, whether or not that is current."""
-    return [one.node for one in forecasts if one.scenarios and risk_of(evolve(one, problem=""))]
+    """Return the nodes whose last result puts them at risk, whether or not that result is current."""
+    return [
+        forecast.node
+        for forecast in forecasts
+        if forecast.scenarios and risk_of(evolve(forecast, problem=""))
+    ]
 
 
 def overall(forecasts: Sequence[NodeForecast]) -> str:
-    """`pve3 is at risk; no current result for pve2`"""
-    found = []
+    """Summarize all forecasts, like `pve3 is at risk; no current result for pve2`."""
+    parts = []
     if names := at_risk(forecasts):
-        found.append(f"{listed(names)} {'are' if names[1:] else 'is'} at risk")
-    if names := [one.node for one in forecasts if one.problem]:
-        found.append(f"no current result for {listed(names)}")
-    return "; ".join(found) or "no node is at risk"
+        parts.append(f"{listed(names)} {'are' if names[1:] else 'is'} at risk")
+    if names := [forecast.node for forecast in forecasts if forecast.problem]:
+        parts.append(f"no current result for {listed(names)}")
+    return "; ".join(parts) or "no node is at risk"
 
 
 def headline(forecast: NodeForecast) -> str:
-    """`If pve3 died tonight: 1 guest is lost`"""
-    found = summary(forecast.scenarios) if forecast.scenarios else "unknown"
+    """Return the title of a node's forecast, like `If pve3 died tonight: 1 guest is lost`."""
+    result = summary(forecast.scenarios) if forecast.scenarios else "unknown"
     if forecast.scenarios and forecast.problem:
-        found = f"unknown (last result: {found})"
-    return f"If {forecast.node} died tonight: {found}"
+        result = f"unknown (last result: {result})"
+    return f"If {forecast.node} died tonight: {result}"
 
 
 def summary(scenarios: Sequence[Scenario]) -> str:
-    """`1 guest is lost, 2 guests lose data`. Each guest counts with its worst outcome."""
+    """Count the guests by their worst outcome, like `1 guest is lost, 2 guests lose data`."""
     outcomes = list(worst_outcomes(scenarios).values())
     if len(outcomes) > 1 and set(outcomes) == {Outcome.COMES_BACK}:
         return "both guests come back" if len(outcomes) == 2 else f"all {len(outcomes)} guests come back"
-    named = [one for one in Outcome if one in outcomes and one not in _FINE] or _FINE
-    counts = ((one, outcomes.count(one)) for one in named)
-    found = [f"{counted(count, 'guest')} {_OUTCOMES[one][count > 1]}" for one, count in counts if count]
-    return ", ".join(found) or "it has no guests"
+    named = [outcome for outcome in Outcome if outcome in outcomes and outcome not in _FINE] or _FINE
+    counts = ((outcome, outcomes.count(outcome)) for outcome in named)
+    parts = [
+        f"{counted(count, 'guest')} {_OUTCOMES[outcome][count > 1]}" for outcome, count in counts if count
+    ]
+    return ", ".join(parts) or "it has no guests"
 
 
 def worst_outcomes(scenarios: Sequence[Scenario]) -> dict[int, Outcome]:
-    """By the ID of the guest. One that is expendable in any of them does not count as coming back."""
-    order = [Outcome.COMES_BACK, *(one for one in reversed(Outcome) if one is not Outcome.COMES_BACK)]
-    pairs = [(one.vmid, one.outcome) for scenario in scenarios for one in scenario.guests]
+    """Return each guest's worst outcome in these scenarios, by its ID.
+
+    One that is expendable in any of them does not count as coming back.
+    """
+    order = [
+        Outcome.COMES_BACK,
+        *(outcome for outcome in reversed(Outcome) if outcome is not Outcome.COMES_BACK),
+    ]
+    pairs = [(guest.vmid, guest.outcome) for scenario in scenarios for guest in scenario.guests]
     return dict(sorted(pairs, key=lambda pair: order.index(pair[1])))
 
 
 def source(guest: GuestForecast) -> str:
-    """`Backup on nas`"""
+    """Return where the guest's data would come from, like `Backup on nas`."""
     replica = guest.target if guest.way is Way.RESCUE else ""
     place = {Origin.BACKUP: guest.backup.partition(":")[0], Origin.REPLICA: replica}.get(guest.origin)
     return _ORIGINS[guest.origin] + (f" on {place}" if place else "")
 
 
 def data_age(guest: GuestForecast, at: datetime) -> str:
-    """`9 h`, `Current` or `Lost`. `at` is the time of the forecast, since later copies are not known."""
+    """Return how old the guest's recovered data would be: `9 h`, `Current`, `Lost` or `Unknown`.
+
+    `at` is the time of the forecast, since later copies are not known.
+    """
     if guest.way is Way.NONE:
         return "Unknown" if guest.origin is Origin.UNKNOWN else "Lost"
     return age(guest.data_at, at) if guest.data_at else "Current"
 
 
 def target(guest: GuestForecast) -> str:
-    """Where or when it would run: `on pve2, after guest 100`. Empty: it would not."""
-    found = _WAYS[guest.way].format(guest.target or "another node")
+    """Return where or when the guest would run, like `on pve2, after guest 100`. Empty: it would not."""
+    way = _WAYS[guest.way].format(guest.target or "another node")
     servers = f", after guest {' and '.join(map(str, guest.after))}"
-    return found + (servers if found and guest.after else "")
+    return way + (servers if way and guest.after else "")
 
 
 def exposed(guest: GuestForecast) -> list[VolumeForecast]:
-    """Its volumes that are in no copy, or marked."""
-    return [one for one in guest.volumes if not one.is_saved or one.is_expendable]
+    """Return the guest's volumes that would not be saved, or are marked as expendable."""
+    return [volume for volume in guest.volumes if not volume.is_saved or volume.is_expendable]
 
 
 def exposure(volume: VolumeForecast) -> str:
+    """Return the label of an exposed volume, like `expendable` or `in no copy`."""
     if volume.is_expendable:
         return "expendable"
     if volume.older_backup:
@@ -135,8 +151,10 @@ def exposure(volume: VolumeForecast) -> str:
 
 
 def notes(guest: GuestForecast) -> list[str]:
-    """What provd assumes, and what the guest lacks besides its exposed volumes."""
-    keys = {one.key for one in exposed(guest)}
-    lacks = [f"Rescued without {one.key}: {one.reason}." for one in guest.without if one.key not in keys]
-    lacks += in_older_backups({one.key: one.older_backup for one in guest.volumes if one.older_backup})
+    """Return sentences on what provd assumes, and what the guest would lack besides its exposed volumes."""
+    keys = {volume.key for volume in exposed(guest)}
+    lacks = [f"Rescued without {loss.key}: {loss.reason}." for loss in guest.without if loss.key not in keys]
+    lacks += in_older_backups(
+        {volume.key: volume.older_backup for volume in guest.volumes if volume.older_backup}
+    )
     return [guest.message, *lacks] if guest.message else lacks
