@@ -24,8 +24,9 @@ class Baseline:
         The host key comes first, because certificates are renewed and restored. An empty value is unknown.
         """
         shown = host_key.split()[:2]
-        if alike := [known for key in self.host_keys if (known := key.split()[:2])[:1] == shown[:1]]:
-            return shown not in alike
+        recorded = [key.split()[:2] for key in self.host_keys]
+        if of_same_type := [key for key in recorded if key[:1] == shown[:1]]:
+            return shown not in of_same_type
         return bool(self.certificate and certificate) and certificate != self.certificate
 
 

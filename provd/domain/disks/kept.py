@@ -59,7 +59,8 @@ class NewSystem:
         for disk in kept:
             if self._clash(disk, erased, kept):
                 continue
-            if _pool_members(disk) if self.volume == _POOL else self._has_volume(disk):
+            is_renamed = bool(_pool_members(disk)) if self.volume == _POOL else self._has_volume(disk)
+            if is_renamed:
                 yield (
                     f"The installer renames the {self.volume} on {disk.described}. Its data stays, but a "
                     "system or storage that uses the old name stops working."
@@ -115,7 +116,8 @@ def _pool_members(disk: Disk) -> list[PoolMember]:
     """
     held = disk.contents or ()
     suspected = _POOL in held or (disk.system and not any(item.kind == LVM for item in held))
-    return [member for member in disk.root_pool or [PoolMember()] * suspected if not member.detached]
+    unread = (PoolMember(),) if suspected else ()
+    return [member for member in disk.root_pool or unread if not member.detached]
 
 
 def _has_old_system(disk: Disk) -> bool:

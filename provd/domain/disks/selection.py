@@ -54,15 +54,16 @@ class DiskList:
         The installer reports neither sizes nor what is in partitions.
         """
         known = {self.find(disk, earlier): disk for disk in earlier.disks}
-        disks = (
-            evolve(
+
+        def completed(disk: Disk) -> Disk:
+            """Return the disk with the details of its entry in the earlier list, if it has one."""
+            if not (old := known.get(disk)):
+                return disk
+            return evolve(
                 disk, size=old.size, rotational=old.rotational, contents=old.contents, root_pool=old.root_pool
             )
-            if (old := known.get(disk))
-            else disk
-            for disk in self.disks
-        )
-        return DiskList(tuple(disks), self.boot)
+
+        return DiskList(tuple(map(completed, self.disks)), self.boot)
 
 
 @frozen(kw_only=True)

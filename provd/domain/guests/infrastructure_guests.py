@@ -345,10 +345,12 @@ class Servers:
             for vmid, guest in self.candidates.items()
             if guest.backups_on
         }
+        # Drop each guest that has a backup which none of the remaining guests has to serve.
         while free := [
             vmid for vmid, each in needs.items() if any(needed.isdisjoint(needs) for needed in each)
         ]:
             del needs[free[0]]
+        # Drop each guest that only waits for others, and that no remaining backup needs.
         while idle := needs.keys() - {vmid for each in needs.values() for needed in each for vmid in needed}:
             del needs[idle.pop()]
         return tuple(self.candidates[vmid] for vmid in sorted(needs))
@@ -415,11 +417,13 @@ def _ordered(servers: Iterable[Server]) -> tuple[Server, ...]:
 
     Several nodes see the same server, and the entry with the strongest proof stays.
     """
+
+    def rank(server: Server) -> tuple[int, int, int]:
+        """Return the sort key: the order of the role, the guest's ID, and the strength of the proof."""
+        return list(Role).index(server.role), server.vmid, list(Proof).index(server.proof)
+
     unique: dict[Server, Server] = {}
-    for server in sorted(
-        servers,
-        key=lambda server: (list(Role).index(server.role), server.vmid, list(Proof).index(server.proof)),
-    ):
+    for server in sorted(servers, key=rank):
         unique.setdefault(evolve(server, proof=Proof.NAME), server)
     return tuple(unique.values())
 

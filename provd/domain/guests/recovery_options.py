@@ -199,12 +199,10 @@ class GuestCondition:
 
     @property
     def holds_own_backup(self) -> bool:
-        """Whether no backup or replica was found, and its backups can only be reached through the guest
-        itself.
-        """
-        return not (self.backup or self.replica) and {server.vmid for server in self.backups_wait_for} == {
-            self.vmid
-        }
+        """Whether no backup or replica was found, and the guest is the only server that its backups need."""
+        if self.backup or self.replica:
+            return False
+        return {server.vmid for server in self.backups_wait_for} == {self.vmid}
 
     @property
     def is_in_hands_of_ha(self) -> bool:

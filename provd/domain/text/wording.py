@@ -39,7 +39,9 @@ def duration(seconds: float) -> str:
         hours = round(seconds / 3600)
         return f"{hours} h" if hours < 48 else f"{round(hours / 24)} days"
     minutes, rest = divmod(round(seconds), 60)
-    return f"{minutes} min {rest} s" if minutes and rest else f"{minutes} min" if minutes else f"{rest} s"
+    if not minutes:
+        return f"{rest} s"
+    return f"{minutes} min {rest} s" if rest else f"{minutes} min"
 
 
 def ending(outcome: str | None, detail: str) -> str:

@@ -191,7 +191,10 @@ def _downtimes(tasks: Sequence[GuestTask]) -> Iterator[int | None]:
     since = None
     for task in tasks:
         if task.verb == "start":
-            yield None if since is None or task.ended is None or task.ended < since else task.ended - since
+            if since is None or task.ended is None or task.ended < since:
+                yield None
+            else:
+                yield task.ended - since
             since = None
         elif since is None:
             since = task.began

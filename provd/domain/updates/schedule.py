@@ -182,13 +182,11 @@ def suspension(failures: Sequence[Operation]) -> str:
     `failures` are the updates and reboots that did not succeed, and that nobody has accepted. The same
     packages could do the same to the next node. The text has no full stop.
     """
-    return listed(
-        [
-            f"{failure.noun} {failure.id} of {failure.hostname} "
-            f"{'was cancelled' if failure.outcome is Outcome.CANCELLED else 'failed'}"
-            for failure in failures
-        ]
-    )
+    clauses = []
+    for failure in failures:
+        ended = "was cancelled" if failure.outcome is Outcome.CANCELLED else "failed"
+        clauses.append(f"{failure.noun} {failure.id} of {failure.hostname} {ended}")
+    return listed(clauses)
 
 
 def keeps_running(own: Guest, outlook: Outlook) -> bool:

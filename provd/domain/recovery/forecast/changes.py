@@ -166,10 +166,12 @@ def _of_scenario(node: str, scenario: Scenario) -> Iterator[Flaw]:
         if effect.advice:
             # The router, provd and the receivers of its alarms can migrate.
             can_move = effect in scenario.stops and effect.name != "quorum"
-            place = effect.advice if effect.name == "alarm" else "" if can_move else node
-            subjects = (
-                [str(vmid) for vmid in effect.guests if vmid not in expendable] if effect.guests else [place]
-            )
+            if effect.guests:
+                subjects = [str(vmid) for vmid in effect.guests if vmid not in expendable]
+            elif effect.name == "alarm":
+                subjects = [effect.advice]
+            else:
+                subjects = ["" if can_move else node]
             yield from (
                 Flaw(f"{effect.name} {subject}", effect.severity, effect.message) for subject in subjects
             )
