@@ -40,11 +40,11 @@ def watchdog_interval(environ: Mapping[str, str]) -> float | None:
 
     systemd sets the timeout in $WATCHDOG_USEC and the process in $WATCHDOG_PID.
     """
-    patience = environ.get("WATCHDOG_USEC", "")
-    meant = environ.get("WATCHDOG_PID", str(os.getpid()))
-    if not (patience.isdecimal() and int(patience)) or meant != str(os.getpid()):
+    timeout_usec = environ.get("WATCHDOG_USEC", "")
+    watched_pid = environ.get("WATCHDOG_PID", str(os.getpid()))
+    if not (timeout_usec.isdecimal() and int(timeout_usec)) or watched_pid != str(os.getpid()):
         return None
-    return int(patience) / 1_000_000 / FEEDS_PER_INTERVAL
+    return int(timeout_usec) / 1_000_000 / FEEDS_PER_INTERVAL
 
 
 async def feed_watchdog(interval: float | None, *, environ: Mapping[str, str] | None = None) -> None:

@@ -15,6 +15,10 @@ class ConfigFile(StrEnum):
 
 
 def export(stored: Values, file: ConfigFile) -> str:
+    """Return the stored settings that belong in `file` as YAML text.
+
+    Secrets are left out, and comments say which.
+    """
     has_types = file is ConfigFile.SERVER_TYPES
     document: dict[str, Any] = {SERVER_TYPES: {}} if has_types else {}
     notes = ["The settings that were stored in provd. A value in this file wins over the stored one."]
@@ -27,6 +31,7 @@ def export(stored: Values, file: ConfigFile) -> str:
             continue
         if masked(key, value) != value:
             notes.append(f"{key} is without its secrets. Add each password_file and subscription_key.")
-        (document.setdefault(section, {}) if inner else document)[path_of(key)[-1]] = public
+        parent = document.setdefault(section, {}) if inner else document
+        parent[path_of(key)[-1]] = public
     comment = "".join(f"# {note}\n" for note in notes)
     return comment + yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=1000)
