@@ -26,7 +26,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import InUse, Refused
 from provd.host_os.config_backup import spool
-from provd.host_os.config_backup.cleanup import Upkeep, confirmed_time
+from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_time
 from provd.monitoring.health import self_checks
 from provd.monitoring.health.watch import WATCH
 from provd.monitoring.notifications import certificates, pending_updates
@@ -218,7 +218,7 @@ def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
         NodeHardware(fleet, connection).scheduled_job,
         temporary_options.scheduled_job(fleet, old_system.admin),
         LateDownloads(fleet, old_system.admin, parts.operations).scheduled_job,
-        *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).scheduled_jobs,
+        *SavedFilesCleanup(old_system.snapshots, old_system.archives, connection.clock_doubt).scheduled_jobs,
     ):
         fleet.background_jobs.add(one)
 

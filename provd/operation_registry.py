@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.baremetal.progress.failures import RETRY
 from provd.domain.operations import Kind
 from provd.operations.context import Context
@@ -59,7 +59,7 @@ async def _before_cancel(context: Context) -> None:
 
 REGISTRY = Registry(
     kinds=KINDS,
-    installing_steps=BEGIN_A_SYSTEM,
+    installing_steps=NEW_SYSTEM_STEPS,
     retry_advice=lambda context: [RETRY] if can_retry(context) else [],
     before_resume=_before_resume,
     before_cancel=_before_cancel,

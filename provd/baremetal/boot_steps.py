@@ -71,7 +71,7 @@ INSTALL = Step(name="install", title=MILESTONES[State.INSTALLING].title, do=_ins
 START_SYSTEM = _wait_while("start_system", State.INSTALLED)
 
 TAKE_OVER = "take_over"
-BEGIN_A_SYSTEM = (INSTALL.name, TAKE_OVER)
+NEW_SYSTEM_STEPS = (INSTALL.name, TAKE_OVER)
 """The names of the steps with which a host gets a new system."""
 
 

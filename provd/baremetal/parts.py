@@ -64,7 +64,7 @@ class BaremetalParts:
             installer_url=config.proxmox.installer_url or config.server.image_url,
             own_images=not config.proxmox.installer_url,
             pxe=config.pxe.enabled,
-            downloading=lambda host_id: downloads.is_reading(host_id),  # Each of the two needs the other.
+            downloading=lambda host_id: downloads.is_downloading(host_id),  # Each of the two needs the other.
         )
         downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
         live_system = await trio.to_thread.run_sync(build_system)

@@ -23,7 +23,7 @@ class Protection:
 
         An operator has protected it, or provd runs on it, directly or in a guest.
         """
-        return self.permanent(host) or self.own_guest_on(host)
+        return self.permanent(host) or self.own_guest_reason(host)
 
     def permanent(self, host: Host) -> str:
         """Return why the host must not be erased: an operator has protected it, or provd runs directly on it.
@@ -37,7 +37,7 @@ class Protection:
             return f"provd runs on {host.hostname}"
         return ""
 
-    def own_guest_on(self, host: Host) -> str:
+    def own_guest_reason(self, host: Host) -> str:
         """Return a sentence, without full stop, that provd runs in a guest on `host`.
 
         Empty if it does not.

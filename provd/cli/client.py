@@ -191,7 +191,7 @@ class Client:
         try:
             with self._http.request(method, target, **details) as response:
                 if response.status >= 400:
-                    raise problem_of(response.status, response.content_type, response.read())
+                    raise error_of_response(response.status, response.content_type, response.read())
                 yield response
         except TransportError as exc:
             raise Unreachable(f"provd at {self.place} does not respond: {exc}") from exc
@@ -240,7 +240,7 @@ def service_failure() -> str:
     return (is_mistake and properties.get("StatusText")) or "`systemctl status provd` shows why"
 
 
-def problem_of(status: int, content_type: str, body: bytes) -> click.ClickException:
+def error_of_response(status: int, content_type: str, body: bytes) -> click.ClickException:
     """Return the command error for an HTTP error response, usually a problem document (RFC 9457)."""
     try:
         document = json.loads(body)

@@ -17,9 +17,9 @@ from provd.cli.client import Client
 from provd.cli.deprecated import commands as deprecated_commands
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.output import print_checks
-from provd.cli.tree.grouped_help import Map
+from provd.cli.tree.grouped_help import RootGroup
 from provd.cli.tree.lazy import LazyCommands
-from provd.domain.errors import ConfigError, ProvdError, leaves_of
+from provd.domain.errors import ConfigError, ProvdError, flatten_errors
 from provd.system.installation import in_docker
 
 SOURCES = {
@@ -107,7 +107,7 @@ ALIASES = {
 
 
 @click.group(
-    cls=Map,
+    cls=RootGroup,
     context_settings={"help_option_names": ["-h", "--help"]},
     epilog="`provd host --help` and `provd cluster --help` list more commands.",
 )
@@ -231,13 +231,13 @@ def run(arguments: Sequence[str]) -> int:
     try:
         return _run(arguments)
     except* (ProvdError, OSError) as group:  # of commands that work without a running daemon
-        errors = leaves_of(group)
+        errors = flatten_errors(group)
     for error in errors:
-        click.echo(f"Error: {sentence_of(error)}", err=True)
+        click.echo(f"Error: {error_message(error)}", err=True)
     return WrongUse.exit_code if any(isinstance(error, ConfigError) for error in errors) else Failed.exit_code
 
 
-def sentence_of(error: Exception) -> str:
+def error_message(error: Exception) -> str:
     """Return the message of an error. That of an `OSError` begins with the file name, if it has one."""
     if isinstance(error, OSError) and error.filename:
         return f"{error.filename}: {error.strerror}"

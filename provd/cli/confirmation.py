@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 import click
 
 from provd.cli.client import Json
-from provd.cli.output import WIDEST, folded, print_checks
-from provd.cli.provisioning.restore_preview import print_forecast
+from provd.cli.output import WIDEST, print_checks, wrapped_text
+from provd.cli.provisioning.restore_preview import print_restore_preview
 from provd.domain.text.wording import counted
 
 verbose_option = click.option(
@@ -26,7 +26,7 @@ def print_findings(reports: Sequence[Json], verbose: bool) -> None:
         for report in reports:
             click.secho(f"{report['hostname']}:", bold=True, err=True)
             print_checks(report["checks"], err=True)
-            print_forecast(report, err=True)
+            print_restore_preview(report, err=True)
             if report.get("steps"):
                 click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
         return
@@ -87,5 +87,5 @@ def print_summary(parts: Mapping[str, Iterable[str]]) -> None:
     width = min(shutil.get_terminal_size().columns, WIDEST) - len(indent)
     click.echo(err=True)
     for title, texts in parts.items():
-        if lines := f"\n{indent}".join(folded(text, width, indent + "  ") for text in texts):
+        if lines := f"\n{indent}".join(wrapped_text(text, width, indent + "  ") for text in texts):
             click.echo(click.style(title.ljust(len(indent)), bold=True) + lines, err=True)

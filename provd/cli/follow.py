@@ -15,7 +15,7 @@ from provd.domain.text.wording import capitalized
 from provd.system import clock
 
 RETRY_SECONDS = 1.0
-PATIENCE_SECONDS = 300.0
+RECONNECT_SECONDS = 300.0
 """How long to wait for a provd that does not respond."""
 BATCH = 1000
 
@@ -44,7 +44,7 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
                     if not active:
                         return
         except Unreachable as exc:
-            if isinstance(exc, NotAccepted) or time.monotonic() - answered > PATIENCE_SECONDS:
+            if isinstance(exc, NotAccepted) or time.monotonic() - answered > RECONNECT_SECONDS:
                 raise
         if not is_reported:
             click.echo("The connection to provd was lost. Waiting for it…", err=True)
@@ -77,14 +77,14 @@ def print_lines(lines: Iterable[Json], *, err: bool = False) -> None:
     """Print log lines with their local time. Warnings and errors are coloured."""
     colours = {"warning": "yellow", "error": "red"}
     for line in lines:
-        at = time.strftime("%H:%M:%S", time.localtime(seconds_of(line["at"])))
+        at = time.strftime("%H:%M:%S", time.localtime(epoch_seconds(line["at"])))
         click.echo(
             f"{click.style(at, dim=True)}  {click.style(line['message'], fg=colours.get(line['level']))}",
             err=err,
         )
 
 
-def seconds_of(at: str) -> float:
+def epoch_seconds(at: str) -> float:
     """Convert an ISO timestamp of the API to seconds since 1970."""
     return datetime.fromisoformat(at).timestamp()
 

@@ -232,7 +232,7 @@ def save_backup(file: Path | None, target: IO[bytes]) -> None:
             copyfileobj(source, target)
 
 
-def check_before_copy(source: BufferedReader, header: bytes) -> None:
+def check_backup_file(source: BufferedReader, header: bytes) -> None:
     """Raise `StoreError` if a backup file is too large, or does not begin with `header`.
 
     A wrong file, such as an ISO, must not fill the state directory.
@@ -260,7 +260,7 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
         if backup == Path("-"):
             backup, sources = Path("stdin"), {"": cast("BufferedReader", sys.stdin.buffer)}
         for suffix, source in sources.items():
-            check_before_copy(source, b"" if suffix else SQLITE_HEADER)
+            check_backup_file(source, b"" if suffix else SQLITE_HEADER)
         stack.enter_context(as_owner(state_dir))
         stack.enter_context(sole_daemon(state_dir))
         directory = Path(stack.enter_context(TemporaryDirectory(dir=state_dir)))

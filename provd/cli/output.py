@@ -171,7 +171,7 @@ def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, e
     for line in check_lines(list(checks), width):
         click.echo(line, err=err)
     if conclusion:
-        click.echo(folded(conclusion, width, ""), err=err)
+        click.echo(wrapped_text(conclusion, width, ""), err=err)
 
 
 def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str]:
@@ -180,15 +180,15 @@ def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str
     indent = " " * (name + 4)
     for check in checks:
         symbol, colour = SYMBOLS["note" if check.get("note") else check["result"]]
-        message = folded(check["message"], width - len(indent), indent)
+        message = wrapped_text(check["message"], width - len(indent), indent)
         yield f"{click.style(symbol, fg=colour)} {check_words(check['name']):{name}}  {message}"
         if evidence := check["evidence"]:
-            yield f"{indent}{folded(f'({evidence})', width - len(indent), indent)}"
+            yield f"{indent}{wrapped_text(f'({evidence})', width - len(indent), indent)}"
         if check["advice"]:
-            yield f"{indent}→ {folded(check['advice'], width - len(indent) - 2, indent + '  ')}"
+            yield f"{indent}→ {wrapped_text(check['advice'], width - len(indent) - 2, indent + '  ')}"
 
 
-def folded(text: str, width: int, indent: str) -> str:
+def wrapped_text(text: str, width: int, indent: str) -> str:
     """Wrap text to `width`, with `indent` before each line after the first.
 
     Text in backticks stays on one line, so that it can be copied.

@@ -34,7 +34,7 @@ def _saving_outside(command: Sequence[str], file: Path) -> str:
     return f"(set -C; {EXEC} {shlex.join(command)} > {shlex.quote(file.name)})"
 
 
-def described(file: Path) -> str:
+def describe_file(file: Path) -> str:
     """Describe an output file for a message. In Docker, this includes the command that copies it out."""
     if file == STDOUT:
         return "standard output"

@@ -13,7 +13,7 @@ from provd.admin.settings.layers import load_settings
 from provd.cli.admin.credential_files import check_credential_files
 from provd.cli.offline import owner_of
 from provd.config.provisioning import DEFAULT_CONFIG
-from provd.domain.errors import ConfigError, ProvdError, Refused, StoreDamaged, leaves_of
+from provd.domain.errors import ConfigError, ProvdError, Refused, StoreDamaged, flatten_errors
 from provd.system import journal, systemd
 
 EXIT_FAILED = 1
@@ -47,7 +47,7 @@ def serve(arguments: Sequence[str]) -> int:
         journal.set_up(sys.stderr, os.environ)
         trio.run(daemon.run, config, os.environ)
     except* (ProvdError, OSError) as group:
-        errors = leaves_of(group)
+        errors = flatten_errors(group)
     for error in errors:
         print(f"provd: {error}", file=sys.stderr)
     if not errors:

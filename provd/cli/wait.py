@@ -12,7 +12,7 @@ from rich.text import Text
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
-from provd.cli.follow import follow, print_lines, seconds_of
+from provd.cli.follow import epoch_seconds, follow, print_lines
 from provd.cli.words import guest_progress, title_of
 from provd.domain.text.wording import capitalized, duration
 from provd.system import clock
@@ -53,8 +53,8 @@ class Steps:
         for step in self.steps:
             symbol, style = SYMBOLS.get(step["place"], ("", "bold"))
             spins = step["place"] == "here"
-            until = seconds_of(step["until"]) if step["until"] else clock.time()
-            took = duration(max(0, until - seconds_of(step["since"]))) if step["since"] else ""
+            until = epoch_seconds(step["until"]) if step["until"] else clock.time()
+            took = duration(max(0, until - epoch_seconds(step["since"]))) if step["since"] else ""
             grid.add_row(self._spinner if spins else Text(symbol, style), Text(step["title"], style), took)
             for substep in step.get("steps", ()):  # An older daemon sends none.
                 if substep["outcome"] == "failed":

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
-from provd.domain.cluster.quorum import WITHOUT_QDEVICE, after_restart
+from provd.domain.cluster.quorum import WITHOUT_QDEVICE, reboot_warning
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.health import QDevice, Vote
 from provd.domain.text.wording import listed
@@ -161,7 +161,7 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
         advice = "Check `systemctl status corosync` on each node. It has probably stopped on one."
         yield blocked("quorum", lost, advice=advice)
     elif cluster.has_lowered_votes:
-        advice = f"Start or replace {', '.join(cluster.offline)}. {after_restart(cluster)}"
+        advice = f"Start or replace {', '.join(cluster.offline)}. {reboot_warning(cluster)}"
         yield blocked("quorum", "The cluster has quorum only with lowered votes.", votes, advice)
     elif not cluster.quorate or spare < 0:
         yield blocked(

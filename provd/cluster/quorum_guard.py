@@ -116,4 +116,4 @@ async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster:
 def _dependent_node(cluster: Cluster, hostname: str, votes: int) -> str | None:
     """Return the only other node, if it has no quorum without these votes of the host."""
     rest = cluster.without_node(hostname)
-    return rest.nodes[0].name if len(rest.nodes) == 1 and not rest.survives_newcomer(votes) else None
+    return rest.nodes[0].name if len(rest.nodes) == 1 and not rest.keeps_quorum_during_join(votes) else None

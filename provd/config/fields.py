@@ -64,7 +64,7 @@ def webhook_url(text: str) -> Secret:
     url = urlsplit(text)
     if url.scheme not in ("http", "https") or not url.hostname or url.username or url.fragment:
         raise Invalid("must be an http or https URL without a user name")
-    if not is_resolvable(url.hostname):
+    if not is_valid_dns_name(url.hostname):
         raise Invalid("has an invalid host name")
     return Secret(text)
 
@@ -72,14 +72,14 @@ def webhook_url(text: str) -> Secret:
 def is_destination(host: str) -> bool:
     """Whether a URL's host can be connected to: a name, or an address that is not 0.0.0.0 or [::]."""
     if not host.startswith("[") and not re.fullmatch("[0-9.]+", host):
-        return is_resolvable(host)
+        return is_valid_dns_name(host)
     try:
         return not ip_address(host.strip("[]")).is_unspecified
     except ValueError:
         return False
 
 
-def is_resolvable(host: str) -> bool:
+def is_valid_dns_name(host: str) -> bool:
     """Whether DNS allows the name: at most 253 characters, and 1 to 63 between two dots.
 
     It is not looked up.

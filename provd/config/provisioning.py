@@ -53,7 +53,7 @@ from provd.domain.provisioning.ssh_keys import parse_ssh_public_key
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import printable
 from provd.domain.text.secrets import Secret
-from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_file, why
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, error_reason, read_file
 
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 
@@ -416,7 +416,7 @@ def read_credential(
     except UnicodeDecodeError as exc:
         raise ConfigError(f"{file}: the {name} in it is not UTF-8 text") from exc
     except (OSError, ValueError) as exc:
-        raise ConfigError(f"{file}: the {name} in it cannot be read: {why(exc)}") from exc
+        raise ConfigError(f"{file}: the {name} in it cannot be read: {error_reason(exc)}") from exc
     content = "\n".join(line.rstrip("\t") for line in content.splitlines() if line.strip())
     try:
         printable(content.replace("\n", " ") if lines else content)

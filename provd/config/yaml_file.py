@@ -13,7 +13,7 @@ from provd.domain.errors import ConfigError
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
 from provd.domain.text.printable import name_of
-from provd.system.small_files import decode_text, read_at_most, read_file, why
+from provd.system.small_files import decode_text, error_reason, read_at_most, read_file
 
 T = TypeVar("T")
 PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
@@ -78,7 +78,7 @@ class Document:
         try:
             return read_file(self.source, self.limit) if file is None else read_at_most(file, self.limit)
         except (OSError, ValueError) as exc:
-            raise ConfigError(f"{self.source}: cannot be read: {why(exc)}") from exc
+            raise ConfigError(f"{self.source}: cannot be read: {error_reason(exc)}") from exc
 
     def decode(self, data: bytes) -> str:
         """Decode the file's bytes to text. Raises `ConfigError` with the line of the first invalid byte."""

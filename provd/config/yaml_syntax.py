@@ -29,7 +29,7 @@ def compose(text: str, limit: int) -> yaml.Node | None:
         loader.dispose()
 
 
-def refusal(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
+def yaml_error(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
     """Return a YAML error with this reason at the position `mark`."""
     return yaml.MarkedYAMLError(problem=reason, problem_mark=mark)
 
@@ -50,14 +50,14 @@ def with_plain_spaces(text: str) -> str:
         start, end = token.start_mark.index, token.end_mark.index
         # Inside brackets, as in JSON, indentation has no meaning.
         if not brackets and start < end and start in tab_indented:
-            raise refusal(token.start_mark, "is indented with a tab: YAML needs spaces")
+            raise yaml_error(token.start_mark, "is indented with a tab: YAML needs spaces")
         brackets += isinstance(token, yaml.FlowSequenceStartToken | yaml.FlowMappingStartToken)
         brackets -= isinstance(token, yaml.FlowSequenceEndToken | yaml.FlowMappingEndToken)
         if brackets > DEEPEST_NESTING + 1:
-            raise refusal(token.start_mark, "is nested too deep")
+            raise yaml_error(token.start_mark, "is nested too deep")
         if isinstance(token, yaml.ScalarToken):
             if token.plain and "\t" in text[start:end]:
-                raise refusal(token.end_mark, "has a tab in a value or as indentation: use spaces")
+                raise yaml_error(token.end_mark, "has a tab in a value or as indentation: use spaces")
             result[start:end] = text[start:end]
     return "".join(result)
 
@@ -88,11 +88,11 @@ class LimitedLoader(yaml.SafeLoader):
             self.count_alias(event.anchor, event.start_mark)
             return super().compose_node(parent, index)
         if event.tag is not None:
-            raise refusal(event.start_mark, "YAML tags are not supported")
+            raise yaml_error(event.start_mark, "YAML tags are not supported")
         if self.depth > DEEPEST_NESTING:
-            raise refusal(event.start_mark, "is nested too deep")
+            raise yaml_error(event.start_mark, "is nested too deep")
         if event.anchor in self.sizes:
-            raise refusal(event.start_mark, "has an anchor whose name is already in use")
+            raise yaml_error(event.start_mark, "has an anchor whose name is already in use")
         before = self.size
         self.size += len(getattr(event, "value", "")) + len(", ")
         self.depth += 1
@@ -104,7 +104,7 @@ class LimitedLoader(yaml.SafeLoader):
             node.value = merged(node.value)
         # YAML would drop a password that begins with & as the name of an anchor.
         elif event.anchor is not None and getattr(event, "value", None) == "" and event.style is None:
-            raise refusal(event.start_mark, "text that begins with & must be in quotes")
+            raise yaml_error(event.start_mark, "text that begins with & must be in quotes")
         return node
 
     def count_alias(self, anchor: str, mark: yaml.Mark) -> None:
@@ -113,12 +113,12 @@ class LimitedLoader(yaml.SafeLoader):
         Raises a YAML error above the limit, or for an unknown anchor.
         """
         if anchor not in self.sizes:
-            raise refusal(
+            raise yaml_error(
                 mark, "has an alias of no complete value above it. Text that begins with * must be in quotes"
             )
         self.size += self.sizes[anchor]
         if self.size > self.limit:
-            raise refusal(mark, f"is larger than {self.limit} bytes with its aliases written out")
+            raise yaml_error(mark, f"is larger than {self.limit} bytes with its aliases written out")
 
 
 def merged(pairs: Pairs) -> Pairs:
@@ -133,7 +133,7 @@ def merged(pairs: Pairs) -> Pairs:
     key, value = merges[-1]
     sources = value.value if isinstance(value, yaml.SequenceNode) else [value]
     if len(merges) > 1 or not all(isinstance(source, yaml.MappingNode) for source in sources):
-        raise refusal(key.start_mark, "use << once, with mappings: `<<: *name` or `<<: [*one, *other]`")
+        raise yaml_error(key.start_mark, "use << once, with mappings: `<<: *name` or `<<: [*one, *other]`")
     seen = {name_of(key) for key, _ in result}
     for source in sources:
         result += [(key, value) for key, value in source.value if name_of(key) not in seen]

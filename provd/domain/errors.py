@@ -210,9 +210,9 @@ class NotificationFailed(OutsideFailed):
     """A notification was not delivered. provd retries it."""
 
 
-def leaves_of(group: BaseExceptionGroup[Exception]) -> list[Exception]:
+def flatten_errors(group: BaseExceptionGroup[Exception]) -> list[Exception]:
     """Return all errors in nested exception groups, as raised by a nursery, in a flat list."""
     errors: list[Exception] = []
     for inner in group.exceptions:
-        errors += leaves_of(inner) if isinstance(inner, BaseExceptionGroup) else [inner]
+        errors += flatten_errors(inner) if isinstance(inner, BaseExceptionGroup) else [inner]
     return errors

@@ -78,7 +78,7 @@ _WITHOUT_ALERT = frozenset(
 )
 
 
-def expires(event: Event) -> bool:
+def can_become_obsolete(event: Event) -> bool:
     """Whether a notification of this event becomes obsolete if it is delayed.
 
     That applies to a success, and to a problem for which an alert says whether it still exists.

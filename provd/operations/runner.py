@@ -32,7 +32,7 @@ import trio
 from attrs import define, evolve, field
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, Superseded, leaves_of
+from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, Superseded, flatten_errors
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
@@ -341,7 +341,7 @@ class Operations:
             try:
                 return await self._workflow.undo(operation, outcome, reason)
             except* StoreUnavailable as group:
-                log.warning("not everything could be cleaned up: %s", leaves_of(group)[0])
+                log.warning("not everything could be cleaned up: %s", flatten_errors(group)[0])
         return reason
 
     async def _close(self, operation: Operation, outcome: Outcome, reason: Reason) -> None:
@@ -392,7 +392,7 @@ def explain(exc: Exception, operation: Operation) -> Reason:
     if isinstance(exc, ExceptionGroup):
         expected, unexpected = exc.split(ProvdError)
         if expected is not None and unexpected is None:
-            return sum((explain(leaf, operation) for leaf in leaves_of(expected)), start=UNEXPLAINED)
+            return sum((explain(leaf, operation) for leaf in flatten_errors(expected)), start=UNEXPLAINED)
     log.error("an operation failed because of a bug", exc_info=exc)
     return Reason(
         f"Internal error ({type(exc).__name__}).",

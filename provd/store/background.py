@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 import trio
 from attrs import define
 
-from provd.domain.errors import ProvdError, leaves_of
+from provd.domain.errors import ProvdError, flatten_errors
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 from provd.store.retry import retry_delay, until_available
@@ -72,7 +72,7 @@ def contained(fleet: Fleet, what: str) -> Iterator[None]:
 
 def report_failure(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) -> str:
     """Returns the reason."""
-    error = leaves_of(group)[0]
+    error = flatten_errors(group)[0]
     # Only the text of an expected error is known to have no secret.
     reason = str(error) if isinstance(error, ProvdError) else f"internal error ({type(error).__name__})"
     log.error("%s failed: %s", what, reason, exc_info=group)

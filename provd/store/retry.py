@@ -6,7 +6,7 @@ from typing import TypeVar
 
 import trio
 
-from provd.domain.errors import StoreUnavailable, leaves_of
+from provd.domain.errors import StoreUnavailable, flatten_errors
 
 T = TypeVar("T")
 
@@ -31,6 +31,6 @@ async def until_available(what: str, work: Callable[[], Awaitable[T]]) -> T:
             return await work()
         except* StoreUnavailable as group:
             if not logged:
-                log.warning("%s is waiting for the database: %s", what, leaves_of(group)[0])
+                log.warning("%s is waiting for the database: %s", what, flatten_errors(group)[0])
             logged = True
         await trio.sleep(PAUSE_SECONDS)

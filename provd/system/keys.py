@@ -22,7 +22,7 @@ from nacl.utils import random
 from provd.domain.errors import ConfigError, StoreError
 from provd.domain.text.secrets import Secret
 from provd.system.files import private_draft, sync_path
-from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most, why
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, error_reason, read_at_most
 
 ALGORITHM = "ssh-ed25519"
 MASTER_BYTES = 32
@@ -150,7 +150,7 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
             mode = os.fstat(file.fileno()).st_mode
             content = read_at_most(file, LARGEST_CREDENTIAL) if stat.S_ISREG(mode) else None
     except (OSError, ValueError) as exc:
-        raise ConfigError(f"cannot read the database key {path}: {why(exc)}") from exc
+        raise ConfigError(f"cannot read the database key {path}: {error_reason(exc)}") from exc
     if content is None:
         raise ConfigError(f"the database key {path} is not a regular file")
     if mode & forbidden:

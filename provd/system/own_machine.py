@@ -24,7 +24,7 @@ def own_macs() -> frozenset[str]:
     return frozenset(macs - {"", "00:00:00:00:00:00"})
 
 
-def hides_cards() -> bool:
+def hides_nics() -> bool:
     """Whether provd runs in its container, and sees no physical NIC of the machine around it."""
     return in_docker() and not any(SYS_NET.glob("*/device"))
 

@@ -33,7 +33,7 @@ from provd.system.ssh_session import (
     HostKey,
     OutputStream,
     Session,
-    listing,
+    describe_host_keys,
 )
 from provd.system.threads import run_abandonable
 
@@ -122,7 +122,7 @@ class ParamikoSession(Session):
                 with trio.move_on_after(CLOSE_SECONDS, shield=True):
                     await self.in_thread(lambda: close_quietly(channel))
         except (paramiko.SSHException, EOFError, OSError) as exc:
-            raise self.failed(f"connection lost while running {word}: {reason(exc)}") from exc
+            raise self.failed(f"connection lost while running {word}: {describe_error(exc)}") from exc
         if status != -1:
             _, _, output = stdout.partition(_MARK)
             return Completed(status, output.decode(errors="replace"), stderr.decode(errors="replace"))
@@ -156,8 +156,8 @@ class ParamikoSession(Session):
         It has the type of a `pinned` key, if any are given.
         """
         if pinned is None:
-            return await self.in_thread(self.shown_host_key)
-        return await self.in_thread(lambda: self.host_key_like(pinned))
+            return await self.in_thread(self.handshake)
+        return await self.in_thread(lambda: self.handshake_with_pinned_types(pinned))
 
     async def log_in(self, user: str, key: KeyPair) -> bool:
         """Authenticate as `user` with the key, and return whether the host has accepted it."""
@@ -202,7 +202,7 @@ class ParamikoSession(Session):
                 await next_wakeup.wait()
         return bytes(stdout), bytes(stderr)
 
-    def host_key_like(self, pinned: Collection[HostKey]) -> HostKey:
+    def handshake_with_pinned_types(self, pinned: Collection[HostKey]) -> HostKey:
         """Make the handshake with only the types of the pinned keys, and return the host's key without
         comparing it.
 
@@ -217,18 +217,18 @@ class ParamikoSession(Session):
         }
         options = self.transport.get_security_options()
         if not (usable := [name for name in options.key_types if name in wanted]):
-            raise self.failed(f"no supported host key type is pinned: {listing(pinned)}")
+            raise self.failed(f"no supported host key type is pinned: {describe_host_keys(pinned)}")
         options.key_types = usable
         try:
-            return self.shown_host_key()
+            return self.handshake()
         except SshFailed as exc:
             if isinstance(exc.__cause__, paramiko.ssh_exception.IncompatiblePeer) and "host key" in str(exc):
                 raise HostKeyMismatch(
-                    f"{self.peer} has none of its pinned host keys: {listing(pinned)}"
+                    f"{self.peer} has none of its pinned host keys: {describe_host_keys(pinned)}"
                 ) from exc
             raise
 
-    def shown_host_key(self) -> HostKey:
+    def handshake(self) -> HostKey:
         """Make the handshake, and return the host's key without checking it.
 
         This blocks: call it in a worker thread.
@@ -262,7 +262,7 @@ class ParamikoSession(Session):
             pass
         if not self.transport.is_active():
             exc = self.transport.get_exception()
-            raise self.failed(reason(exc)) from exc
+            raise self.failed(describe_error(exc)) from exc
 
     async def in_thread(self, work: Callable[[], T]) -> T:
         """Run blocking paramiko code in a worker thread. A cancellation drops the connection.
@@ -389,7 +389,7 @@ async def _in_thread(session: ParamikoSession, work: Callable[[], T]) -> T:
     try:
         return await session.in_thread(work)
     except (paramiko.SSHException, EOFError, OSError) as exc:
-        raise session.failed(f"connection lost: {reason(exc)}") from exc
+        raise session.failed(f"connection lost: {describe_error(exc)}") from exc
 
 
 async def open_session(address: str, port: int, peer: str) -> Session:
@@ -410,7 +410,7 @@ async def dial(address: str, port: int, peer: str) -> socket.socket:
     try:
         stream = await trio.open_tcp_stream(address, port)
     except OSError as exc:
-        raise SshFailed(f"SSH to {peer}: {reason(exc)}") from exc
+        raise SshFailed(f"SSH to {peer}: {describe_error(exc)}") from exc
     sock = socket.socket(fileno=stream.socket.detach())
     for level, option, value in (
         (socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1),
@@ -442,10 +442,10 @@ def close_quietly(channel: "paramiko.Channel") -> None:
         channel.close()
 
 
-def reason(exc: BaseException | None) -> str:
+def describe_error(exc: BaseException | None) -> str:
     """Return a short message for an error from paramiko or the operating system."""
     if isinstance(exc, OSError) and isinstance(exc.__cause__, ExceptionGroup):  # Trio tried all addresses
-        return ", ".join({reason(attempt): None for attempt in exc.__cause__.exceptions})
+        return ", ".join({describe_error(attempt): None for attempt in exc.__cause__.exceptions})
     if exc is None or isinstance(exc, EOFError):
         return "the connection was closed"
     if isinstance(exc, OSError) and exc.errno and not isinstance(exc, socket.gaierror):

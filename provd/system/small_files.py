@@ -85,6 +85,6 @@ def decode_text(data: bytes) -> str:
     return data.decode("utf-16") if is_utf16 else data.decode().removeprefix("\ufeff")
 
 
-def why(exc: OSError | ValueError) -> str:
+def error_reason(exc: OSError | ValueError) -> str:
     """Return the reason of an error as text, without the number and file name of an `OSError`."""
     return (exc.strerror if isinstance(exc, OSError) else None) or str(exc)

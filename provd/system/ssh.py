@@ -21,7 +21,7 @@ from provd.system.ssh_session import (
     HostKey,
     OutputStream,
     Session,
-    listing,
+    describe_host_keys,
 )
 
 __all__ = ["OUTPUT_LIMIT", "AuthRefused", "Completed", "OutputStream", "Session", "connect", "learn_host_key"]
@@ -48,7 +48,7 @@ async def connect(
         if (presented := await session.host_key(pinned)) not in pinned:
             raise HostKeyMismatch(
                 f"{peer} is not the installed host: it has the host key"
-                f" {presented.fingerprint}, but expected was {listing(pinned)}"
+                f" {presented.fingerprint}, but expected was {describe_host_keys(pinned)}"
             )
         if not await session.log_in(user, key):
             raise AuthRefused(f"SSH to {peer}: the host does not accept the key {key.comment!r}")

@@ -120,6 +120,6 @@ class Session(ABC):
         return SshFailed(f"SSH to {self.peer}: {what}")
 
 
-def listing(keys: Collection[HostKey]) -> str:
+def describe_host_keys(keys: Collection[HostKey]) -> str:
     """Return the fingerprints and types of host keys for a message, or `none`."""
     return ", ".join(f"{key.fingerprint} ({key.type})" for key in keys) or "none"

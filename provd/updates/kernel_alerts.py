@@ -10,7 +10,7 @@ from provd.domain.updates.kernels import Pin, oldest_first
 from provd.domain.updates.packages import Updates
 from provd.host_os.apt.checks import BOOT, KERNEL_BYTES, PACKAGES, RESERVE
 from provd.host_os.kernels import pins
-from provd.monitoring.health.alerts import Action, Alert, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import Action, Alert, Finding, Unseen, host_action
 from provd.monitoring.health.nodes import states
 from provd.store.database import Db
 from provd.store.monitoring import node_readings
@@ -51,9 +51,9 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
     if not pin.can_unpin:
         action = Action(label="Check for updates", href="/updates", command="provd cluster updates --refresh")
     elif pin.is_installed:
-        action = on_page(host, "Try the newest kernel…", "restart --unpin-kernel", "#unpin")
+        action = host_action(host, "Try the newest kernel…", "restart --unpin-kernel", "#unpin")
     else:
-        action = on_page(host, "Update…", "update", "#update")
+        action = host_action(host, "Update…", "update", "#update")
     return Alert(
         name=PINNED,
         message=pins.describe(host.hostname, pin, failed),
@@ -77,7 +77,7 @@ def of_old_kernels(host: Host, found: Updates) -> Iterator[Alert]:
     yield Alert(
         name=OLD,
         message=f"{host.hostname} has {counted(count, 'old kernel')} that it does not need{room}.",
-        action=on_page(host, "Update…", "update --no-restart", "#update", advice),
+        action=host_action(host, "Update…", "update --no-restart", "#update", advice),
         host=host,
         facts=frozenset(one.path for one in tight),
         can_accept=True,

@@ -164,7 +164,7 @@ class Rollouts:
         own = self.protection.own_guest.last
         if runs_provd(host):
             return evolve(options, restart_hosts=False)
-        if own is None or not options.restart_hosts or not self.protection.own_guest_on(host):
+        if own is None or not options.restart_hosts or not self.protection.own_guest_reason(host):
             return options
         report, _ = await self.starters[Kind.UPDATE].check_node(host.id, options)
         return evolve(options, restart_hosts=keeps_running(own, report.outlook))
@@ -379,7 +379,9 @@ class Rollouts:
             )
         if not chosen:
             raise Conflict("no node of the cluster can be rebuilt: register them as hosts first")
-        return sorted(chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_on(host)))
+        return sorted(
+            chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_reason(host))
+        )
 
 
 def _pause_for(troubles: Sequence[rollout_checks.Trouble], *, can_resume: bool) -> Pause:

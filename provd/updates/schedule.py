@@ -29,7 +29,7 @@ from provd.domain.updates.schedule import (
     is_current,
     last_closed,
     next_opening,
-    suspension,
+    suspension_reason,
 )
 from provd.provisioning.preflight.run import BlockedByChecks
 from provd.store import operations
@@ -116,7 +116,7 @@ class UpdateScheduler:
         """Raises `Conflict` if the schedule is not suspended."""
 
         def write(change: Change) -> None:
-            if stored.get(change.db) is None or not (why := suspension(stored.failures(change.db))):
+            if stored.get(change.db) is None or not (why := suspension_reason(stored.failures(change.db))):
                 raise Conflict("scheduled updates are not suspended")
             stored.accept_failures(change.db)
             _note_change(change, f"{by} resumed scheduled updates, after {why}")
@@ -233,7 +233,7 @@ class UpdateScheduler:
             return False
 
         def require_free(db: Db) -> None:
-            if why := suspension(stored.failures(db)):
+            if why := suspension_reason(stored.failures(db)):
                 raise Conflict(f"{why}. {HOW_TO_RESUME}")
             rollouts.require_none(db)
 

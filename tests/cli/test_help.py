@@ -14,7 +14,7 @@ from cli.advice import ROOT, Advice, Text, every_command, problem_of
 from provd.cli.commands import ALIASES, find, provd
 from provd.cli.man_page import render
 from provd.cli.tree.either_order import word_and_host
-from provd.cli.tree.grouped_help import CLUSTER_JOBS, HOST_JOBS, MAP
+from provd.cli.tree.grouped_help import CLUSTER_JOBS, HOST_JOBS, ROOT_SECTIONS
 
 
 def help_of(path: str) -> str:
@@ -23,7 +23,7 @@ def help_of(path: str) -> str:
 
 def on_the_map() -> list[str]:
     found = []
-    for line in (line for job in MAP for line in job.lines):
+    for line in (line for job in ROOT_SECTIONS for line in job.lines):
         first, *others = line.split(", ")
         found += [first, *(" ".join([*first.split()[:-1], one]) for one in others)]
     return found
@@ -44,7 +44,7 @@ def test_each_visible_command_has_one_job(group: str, jobs: dict[str, tuple[str,
 
 def test_each_job_has_a_working_example_and_short_lines() -> None:
     shown = help_of("")
-    for job in MAP:
+    for job in ROOT_SECTIONS:
         assert problem_of(Advice(Text("", 0, "", is_code=True), job.example.split()[1:], has_end=True)) == ""
         assert all(text in shown for text in (job.example, *job.lines.values()))
     assert len(shown.splitlines()) <= 66

@@ -6,7 +6,7 @@ import click
 import pytest
 
 from provd.cli.client import Json
-from provd.cli.cluster.root_login import with_login
+from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings
 from provd.cli.errors import Blocked, WrongUse, raise_if_blocked
 
@@ -76,9 +76,9 @@ def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.Monke
     monkeypatch.setattr(click, "prompt", lambda *_, **__: typed.pop(0))
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
     with pytest.raises(WrongUse, match="Rejected"):
-        with_login(login, send)
+        retry_login(login, send)
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
-    assert with_login(login, send) == {"password": "right", "second_factor": "123456"}
+    assert retry_login(login, send) == {"password": "right", "second_factor": "123456"}
 
 
 def test_a_refusal_names_what_blocks_each_node():

@@ -6,7 +6,7 @@ from attrs import evolve
 from contract.scratch import until
 from provd.cluster.dead_node.heartbeat import read_heartbeat_age
 from provd.cluster.ok_to_stop.replies import parse_votes, votes_command
-from provd.domain.cluster.quorum import RESET_VOTES, regain_command
+from provd.domain.cluster.quorum import RESET_VOTES, regain_quorum_command
 from provd.domain.errors import ClusterFailed
 from provd.monitoring.health import pools
 from provd.monitoring.health.qdevice import parse_qdevice
@@ -83,7 +83,7 @@ async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scra
 async def test_raised_votes_do_not_show_in_the_api_and_end_with_a_reload(pve, scratch):
     (one, two, _), before = pve.nodes, (await survey(pve.api)).cluster
     scratch.afterwards(one.output, RESET_VOTES)
-    await one.output(regain_command(evolve(before, qdevice_votes=1)))
+    await one.output(regain_quorum_command(evolve(before, qdevice_votes=1)))
     await until_spare(pve, 2)
     assert (await survey(pve.api)).cluster == before
     await two.output(RESET_VOTES)

@@ -94,8 +94,8 @@ def test_quorum_examples(lab: Cluster, expected: int, quorum: int, spare: int) -
 )
 def test_the_vote_of_a_joining_node_is_expected_at_once(size: int, gone: int, survives: bool) -> None:
     """This can cost a cluster with offline members its quorum."""
-    assert cluster(*[True] * (size - gone), *[False] * gone).survives_newcomer() is survives
-    assert cluster(*[True] * size).survives_newcomer(1, NAMES[:gone]) is survives
+    assert cluster(*[True] * (size - gone), *[False] * gone).keeps_quorum_during_join() is survives
+    assert cluster(*[True] * size).keeps_quorum_during_join(1, NAMES[:gone]) is survives
 
 
 def test_node_names_are_case_insensitive() -> None:
@@ -150,7 +150,7 @@ def test_a_joining_node_counts_as_an_offline_member(lab: Cluster, votes: int, go
     """Until it is online."""
     newcomer = Node(name="newcomer", nodeid=99, votes=votes, online=False)
     listed = evolve(lab, nodes=(*lab.nodes, newcomer))
-    assert lab.survives_newcomer(votes, gone) == (listed.spare_votes(gone) >= 0)
+    assert lab.keeps_quorum_during_join(votes, gone) == (listed.spare_votes(gone) >= 0)
 
 
 @given(clusters(), away)

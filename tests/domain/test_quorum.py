@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from provd.domain.cluster.cluster import Cluster, Node
-from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer, quorum_without
+from provd.domain.cluster.quorum import Quorum, quorum_during_join, quorum_without
 
 
 def cluster(
@@ -93,14 +93,14 @@ def test_lowers_the_expected_votes_when_only_the_leaving_vote_is_missing(lab: Cl
 )
 def test_while_a_host_joins(lab: Cluster, changing: str, expected: Quorum) -> None:
     """Its vote is expected from the moment it is listed. A former entry of the same name does not count."""
-    assert quorum_with_newcomer(lab, "new", changing.split(), votes=1, keep_entry=False) is expected
+    assert quorum_during_join(lab, "new", changing.split(), votes=1, keep_entry=False) is expected
 
 
 def test_a_kept_entry_changes_no_votes() -> None:
     """Its votes are expected already."""
     lab = cluster("a b", "c new")
-    assert quorum_with_newcomer(lab, "new", ["b"], votes=1, keep_entry=True) is Quorum.KEPT
-    assert quorum_with_newcomer(cluster("a b", "c"), "new", votes=1, keep_entry=True) is not Quorum.KEPT
+    assert quorum_during_join(lab, "new", ["b"], votes=1, keep_entry=True) is Quorum.KEPT
+    assert quorum_during_join(cluster("a b", "c"), "new", votes=1, keep_entry=True) is not Quorum.KEPT
 
 
 @given(

@@ -10,7 +10,7 @@ from provd.domain.disks.contents import ZFS, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
-from provd.domain.recovery.replace import check_cards, propose_cards
+from provd.domain.recovery.replace import check_nic_mapping, propose_nic_mapping
 
 
 def mac(number):
@@ -35,7 +35,7 @@ def cards(**numbers):
     ],
 )
 def test_cards_are_proposed(old, used, new, expected):
-    proposal = propose_cards(old, set(used), new, Link("a", mac(11)))
+    proposal = propose_nic_mapping(old, set(used), new, Link("a", mac(11)))
     assert proposal == {name: mac(number) for name, number in expected.items()}
 
 
@@ -50,8 +50,8 @@ MACHINES = st.builds(
 @given(MACHINES, MACHINES, st.sets(st.sampled_from("abcde")))
 def test_a_proposal_is_valid_and_serves_used_names_while_there_are_cards(old, new, used):
     used = (used & {one.name for one in old}) | {old[0].name}
-    proposal = propose_cards(old, used, new, Link(old[0].name, new[0].mac))
-    check_cards(proposal, old, new)
+    proposal = propose_nic_mapping(old, used, new, Link(old[0].name, new[0].mac))
+    check_nic_mapping(proposal, old, new)
     assert len(used & proposal.keys()) == min(len(used), len(new))
 
 
@@ -65,7 +65,9 @@ def test_a_proposal_is_valid_and_serves_used_names_while_there_are_cards(old, ne
 )
 def test_a_mapping_that_cannot_work_is_refused(mapping, problem):
     with pytest.raises(Invalid, match=problem):
-        check_cards({name: mac(one) for name, one in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12))
+        check_nic_mapping(
+            {name: mac(one) for name, one in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12)
+        )
 
 
 @pytest.mark.parametrize(("contents", "asks"), [((), False), ((Content(ZFS, "tank"),), True), (None, True)])

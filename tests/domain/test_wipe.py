@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
-from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, named
+from provd.domain.baremetal.wipe import DiskState, Wipe, WipedDisk, with_unique_names
 from provd.domain.errors import Conflict, Invalid
 
 AT = datetime(2026, 3, 1, 12, tzinfo=UTC)
@@ -69,10 +69,10 @@ def test_a_disk_that_returns_can_be_selected_again() -> None:
 def test_disks_without_a_serial_number_are_confirmed_for_one_start() -> None:
     """After a restart, the kernel may have given their names to others."""
     twins = [found("/dev/sda", "SAME"), found("/dev/sdb", "SAME")]
-    met = Wipe(disks=()).met(MACHINE, "1", named(twins, "1"))
+    met = Wipe(disks=()).met(MACHINE, "1", with_unique_names(twins, "1"))
     decided = met.decided([met.disks[0].key])
-    assert not decided.met(MACHINE, "1", named(twins, "1")).needs_decision
-    assert decided.met(MACHINE, "2", named(twins, "2")).needs_decision
+    assert not decided.met(MACHINE, "1", with_unique_names(twins, "1")).needs_decision
+    assert decided.met(MACHINE, "2", with_unique_names(twins, "2")).needs_decision
 
 
 def test_rejects_other_decisions() -> None:

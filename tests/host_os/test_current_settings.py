@@ -9,7 +9,7 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import Discovery, HostOptions
 from provd.domain.provisioning.network import find_management, interfaces_file
 from provd.domain.provisioning.profile import Profile, Repositories
-from provd.host_os.profile.current_settings import read_present
+from provd.host_os.profile.current_settings import read_current_settings
 
 INTERFACES = Path(__file__).with_name("interfaces").read_text()
 
@@ -26,7 +26,7 @@ def host(tmp_path: Path) -> FakeRoot:
 
 
 async def read(host: FakeRoot, options: HostOptions) -> tuple[HostOptions, list[str]]:
-    present = await read_present(host.run, options)
+    present = await read_current_settings(host.run, options)
     return present.options, list(present.problems)
 
 
@@ -67,7 +67,7 @@ async def test_a_pinned_name_becomes_that_of_a_new_installation(host, udev, name
     host.program("udevadm", f"printf '%s\\n' {udev}")
     bridge = "iface vmbr0 inet static\n address 10.9.0.21/24\n gateway 10.9.0.1\n bridge-ports nic0\n"
     host.put("etc/network/interfaces", f"# --- storage ---\n{bridge}")
-    present = await read_present(host.run, HostOptions())
+    present = await read_current_settings(host.run, HostOptions())
     assert present.options.profile.network[0].bridge_ports == (name,)
     assert name in present.management_ports
 

@@ -12,7 +12,7 @@ from attrs import evolve
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.last_guests import follow
+from provd.domain.guests.last_guests import track_guests
 from provd.domain.health import Contact, Reading
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import Fact
@@ -102,7 +102,7 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
             quorate=cluster.quorate,
             pools_at=at,
             release="9.1.4",
-            guests=follow(name, before.get(name, Reading()).guests, listed, is_online=name not in dead),
+            guests=track_guests(name, before.get(name, Reading()).guests, listed, is_online=name not in dead),
         )
         for name in names
     }

@@ -15,7 +15,7 @@ from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.root_directory import write_file
 from deploy.lab.machine.sshd import SshdFailed
 from deploy.lab.progress import CannotStart, stage
-from provd.domain.errors import leaves_of
+from provd.domain.errors import flatten_errors
 
 OTHER_USER = "Run deploy/try as a user who has a login shell and whose account is not locked."
 
@@ -51,7 +51,7 @@ async def check_ssh(directory: Path) -> None:
             if group.split((SshdFailed, OSError))[1]:
                 raise
             raise CannotStart(
-                f"The SSH server of a simulated machine does not start: {leaves_of(group)[0]}\n"
+                f"The SSH server of a simulated machine does not start: {flatten_errors(group)[0]}\n"
                 "Correct that, or run deploy/try in a container or virtual machine with Debian."
             ) from group
     if refusal:

@@ -46,7 +46,7 @@ async def check_url(
     addresses = list(dict.fromkeys(str(entry[4][0]) for entry in resolved))
     if all(map(is_loopback, addresses)):
         return [loopback_check(key, url, f"{host} ({', '.join(addresses)})")]
-    checks = list(judge_url(key, url, host, addresses))
+    checks = list(url_warnings(key, url, host, addresses))
     try:
         stream = await trio.open_tcp_stream(host, port, local_address=str(local) if local else None)
         await stream.aclose()
@@ -72,7 +72,7 @@ async def check_url(
     return [*checks, ok(key, f"{url} responds.")]
 
 
-def judge_url(key: str, url: str, host: str, addresses: Sequence[str]) -> Iterator[Check]:
+def url_warnings(key: str, url: str, host: str, addresses: Sequence[str]) -> Iterator[Check]:
     """Yield a warning if the URL uses a DNS name, and one if it uses https. Firmware can fail at both."""
     if not is_ip_address(host):
         yield warning(
@@ -155,10 +155,10 @@ async def check_node(section: ProxmoxSection, now: datetime) -> Sequence[Check]:
     checks = [ok("cluster", f"The node {node} responds with the expected certificate.")]
     if (theirs := parse_date(answer.headers.get("Date", ""))) is None:
         return checks
-    return [*checks, judge_clock((now - theirs).total_seconds(), str(node))]
+    return [*checks, check_clock_difference((now - theirs).total_seconds(), str(node))]
 
 
-def judge_clock(ahead: float, node: str) -> Check:
+def check_clock_difference(ahead: float, node: str) -> Check:
     """Rate the clock difference to `node` as OK, warning or blocked.
 
     `ahead` is how many seconds this machine is ahead; it is negative if this machine is behind.

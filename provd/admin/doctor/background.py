@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import trio
 
-from provd.admin.doctor.addresses import check_url, is_ip_address, is_loopback_url, judge_clock
+from provd.admin.doctor.addresses import check_clock_difference, check_url, is_ip_address, is_loopback_url
 from provd.admin.doctor.clock import check_clock
 from provd.baremetal.pxe import interfaces
 from provd.config.provisioning import Config
@@ -74,7 +74,7 @@ class BackgroundChecks:
         difference = await self._clock_difference()
         self.clock_compared_at = now() if difference is not None else None
         if difference is not None:
-            return judge_clock(-difference.total_seconds(), "the cluster")
+            return check_clock_difference(-difference.total_seconds(), "the cluster")
         if self._is_local or (ntp := check_clock()).result is Result.UNKNOWN:
             return ok("clock", "There is no cluster to compare the clock with.")
         return ntp

@@ -78,7 +78,11 @@ async def examine(
         brief(name="interface", run=local(check_interface, config)),
         brief(name="ports", run=local(check_ports, environment)),
         brief(name="privileges", run=local(check_privileges, environment)),
-        Probe(name=dhcp_checks.CHECK, seconds=dhcp_seconds, run=partial(check_wire, environment, listening)),
+        Probe(
+            name=dhcp_checks.CHECK,
+            seconds=dhcp_seconds,
+            run=partial(check_dhcp_servers, environment, listening),
+        ),
         brief(name="loaders", run=local(check_loaders, config)),
         brief(name="images", run=partial(check_images, environment)),
         brief(name="disk", run=partial(check_disk, environment)),
@@ -250,7 +254,7 @@ async def check_disk(environment: Environment) -> Iterable[Check]:
 # --- the network ----------------------------------------------------------------------------------
 
 
-async def check_wire(environment: Environment, seconds: float | None) -> Iterable[Check]:
+async def check_dhcp_servers(environment: Environment, seconds: float | None) -> Iterable[Check]:
     """Send a test DHCP DISCOVER on the PXE interface, and rate the replies that arrive within `seconds`.
 
     With None, the check is skipped.
@@ -269,7 +273,7 @@ async def check_wire(environment: Environment, seconds: float | None) -> Iterabl
     except OSError as exc:
         return [probe_failed(exc)]
     own = {address.ip for nic in nics for address in nic.addresses}
-    return dhcp_checks.judge(servers, own, pxe.subnet, interface.name)
+    return dhcp_checks.check_replies(servers, own, pxe.subnet, interface.name)
 
 
 def probe_failed(exc: OSError) -> Check:

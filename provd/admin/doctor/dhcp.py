@@ -13,7 +13,7 @@ from provd.domain.checks import Check, blocked, ok, warning
 CHECK = "DHCP"
 
 
-def judge(
+def check_replies(
     servers: Sequence[Server], own: Collection[IPv4Address], subnet: IPv4Network, interface: str
 ) -> Iterator[Check]:
     """Yield the checks for the replies to a test DHCP DISCOVER: no DHCP server, several, and each one's
@@ -31,7 +31,7 @@ def judge(
             "only serves known MAC addresses does not reply to this test.",
         )
     for server in servers:
-        yield from judge_one(server, own, subnet)
+        yield from check_server(server, own, subnet)
     if len(dhcp) > 1:
         yield warning(
             CHECK,
@@ -40,7 +40,7 @@ def judge(
         )
 
 
-def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
+def check_server(server: Server, own: Collection[IPv4Address], subnet: IPv4Network) -> Iterator[Check]:
     """Yield the checks for one server's offers, as a DHCP server and as a proxy-DHCP server.
 
     Warn if it is neither.
@@ -48,9 +48,9 @@ def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network)
     leases = [offer for offer in server.offers if offer.address]
     proxies = [offer for offer in server.offers if offer.proxy]
     if leases:
-        yield from judge_dhcp(server, leases, own, subnet)
+        yield from check_dhcp_offers(server, leases, own, subnet)
     if proxies:
-        yield judge_proxy(server, proxies, own)
+        yield check_proxy_offers(server, proxies, own)
     if not leases and not proxies:
         yield warning(
             CHECK,
@@ -59,7 +59,7 @@ def judge_one(server: Server, own: Collection[IPv4Address], subnet: IPv4Network)
         )
 
 
-def judge_dhcp(
+def check_dhcp_offers(
     server: Server, gives: Sequence[Offer], own: Collection[IPv4Address], subnet: IPv4Network
 ) -> Iterator[Check]:
     """Yield the checks for a DHCP server that assigns addresses: their subnet, and options 60, 66 and 67.
@@ -107,7 +107,7 @@ def judge_dhcp(
         )
 
 
-def judge_proxy(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Address]) -> Check:
+def check_proxy_offers(server: Server, proxies: Sequence[Offer], own: Collection[IPv4Address]) -> Check:
     """Return OK if this proxy-DHCP server is on provd's own machine, and a blocked check for any other."""
     files = files_of([offer for offer in proxies if offer.boot_file], server)
     if server.source in own:

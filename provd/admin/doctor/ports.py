@@ -99,7 +99,7 @@ def check_port(port: Port, daemon: Collection[int]) -> Check:
     if outcome == errno.EADDRNOTAVAIL:
         sentence = f"{port}: this machine has no address {port.address}."
         return blocked("ports", sentence, advice="Correct it in provisioning.yaml.")
-    return judge_holders(port, holders(port), daemon, certain=outcome == errno.EADDRINUSE)
+    return check_holders(port, holders(port), daemon, certain=outcome == errno.EADDRINUSE)
 
 
 def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
@@ -115,7 +115,7 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
     others = ", ".join(map(str, holders(port)))
     if bind(evolve(port, address="255.255.255.255"), share=True) is None:
         return ok("ports", f"{port} is shared with {others}, which also receives relayed requests.")
-    if may(pid, CAP_NET_RAW):
+    if has_capability(pid, CAP_NET_RAW):
         return ok("ports", f"{port} is used exclusively by {others}; provd listens on a raw socket.")
     advice = "Let it share the port (dnsmasq: bind-interfaces)"
     if not in_docker():  # The image's Python can only get the capability that its file names.
@@ -123,7 +123,7 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
     return blocked("ports", f"{port} is used exclusively by {others}.", advice=f"{advice}.")
 
 
-def judge_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
+def check_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
     """Rate a port that could not be bound by the processes `found` on it: provd itself, another program, or
     unknown.
 
@@ -247,12 +247,12 @@ def check_privileges(pid: int, name: str, ports: Collection[int]) -> Check:
 
     The message calls it `name`.
     """
-    low = sorted(port for port in ports if port < lowest_free_port())
+    low = sorted(port for port in ports if port < first_unprivileged_port())
     wanted = ", ".join(map(str, low))
     check = "privileges"
     if not low:
         return ok(check, f"{name} needs none for its ports.")
-    if may(pid, CAP_NET_BIND_SERVICE):
+    if has_capability(pid, CAP_NET_BIND_SERVICE):
         return ok(check, f"{name} may listen on ports {wanted}.")
     return blocked(
         check,
@@ -262,14 +262,14 @@ def check_privileges(pid: int, name: str, ports: Collection[int]) -> Check:
     )
 
 
-def may(pid: int, capability: int) -> bool:
+def has_capability(pid: int, capability: int) -> bool:
     """Whether the process has the effective capability. Raises `OSError` if it has ended."""
     status = Path(f"/proc/{pid}/status").read_text().splitlines()
     effective = next((line.split()[1] for line in status if line.startswith("CapEff:")), "0")
     return bool(int(effective, 16) >> capability & 1)
 
 
-def lowest_free_port() -> int:
+def first_unprivileged_port() -> int:
     """Return the first port that needs no capability (ip(7)), or 1024 if the setting is hidden, as by
     systemd's ProcSubset=pid.
     """

@@ -58,7 +58,7 @@ class SealedValues:
     def check_damage(self, db: Db) -> Check | None:
         """Return a warning that names the damaged configuration backups, or None if no damage is known.
 
-        `Upkeep` searches for damage.
+        `SavedFilesCleanup` searches for damage.
         """
         names = []
         for host, history in config_backup.history_by_host(db).items():

@@ -26,7 +26,7 @@ sleep.
 """
 
 
-def of_copies(recovery: Recovery) -> Iterator[Finding]:
+def backup_alerts(recovery: Recovery) -> Iterator[Finding]:
     """Yield the alerts about provd's own backups: it is locked out or outdated, or backups are off, failing
     or overdue.
 

@@ -26,7 +26,7 @@ from provd.store.backup import back_up
 from provd.store.cluster import node_machines
 from provd.store.database import Store, connect
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal
-from provd.system.small_files import read_file, why
+from provd.system.small_files import error_reason, read_file
 
 DATABASE, MANIFEST, FILES = "provd.db", "manifest.json", "files"
 LARGEST_FILE = 16 << 20
@@ -34,7 +34,7 @@ SPARE = 64 << 20
 """Bytes that stay free on provd's own disk."""
 
 
-def require_room(directory: Path, needed: int) -> None:
+def require_free_space(directory: Path, needed: int) -> None:
     """Raise `StoreError` unless the directory has `needed` bytes free, plus `SPARE`."""
     if (free := disk_usage(directory).free) < needed + SPARE:
         raise StoreError(f"{directory} has {size(free)} free, but needs {size(needed + SPARE)}")
@@ -81,7 +81,7 @@ class Contents:
             It blocks.
             """
             stored = self.store.path.parent.glob(f"{self.store.path.name}*")
-            require_room(target.parent, 2 * sum(path.stat().st_size for path in stored))
+            require_free_space(target.parent, 2 * sum(path.stat().st_size for path in stored))
             # With a connection of its own, because this takes seconds for a long history.
             with closing(connect(self.store.path)) as db:
                 back_up(db, database)
@@ -142,4 +142,4 @@ class Contents:
                 with suppress(FileNotFoundError):
                     yield f"{FILES}{path}", read_file(path, LARGEST_FILE)
             except (OSError, ValueError) as exc:
-                raise ConfigError(f"{path} cannot be read: {why(exc)}") from exc
+                raise ConfigError(f"{path} cannot be read: {error_reason(exc)}") from exc

@@ -11,8 +11,8 @@ from typing import TypeVar
 
 import trio
 
-from provd.admin.self_backup.contents import require_room
-from provd.admin.self_backup.file_format import is_copy, owner_of
+from provd.admin.self_backup.contents import require_free_space
+from provd.admin.self_backup.file_format import is_backup_name, owner_of
 from provd.domain.disks.file_systems import is_on_network
 from provd.domain.errors import StoreError
 from provd.proxmox.read.services import server_of
@@ -43,7 +43,7 @@ async def list_copies(directory: Path, seconds: float) -> dict[str, int]:
 
     def read() -> dict[str, int]:
         _require_mounted(directory)
-        return {file.name: file.stat().st_size for file in directory.iterdir() if is_copy(file.name)}
+        return {file.name: file.stat().st_size for file in directory.iterdir() if is_backup_name(file.name)}
 
     return await _in_thread(directory, read, seconds)
 
@@ -67,7 +67,7 @@ async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bo
         Return whether the directory is remote.
         """
         _require_mounted(directory)
-        require_room(directory, copy.stat().st_size)
+        require_free_space(directory, copy.stat().st_size)
         draft = directory / f"provd-{owner_of(copy.name)}.partial"
         try:
             shutil.copyfile(copy, draft)

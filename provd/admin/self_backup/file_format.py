@@ -69,7 +69,7 @@ def file_name(at: datetime, owner: str) -> str:
     return f"provd-{stamp(at)}-{secrets.token_hex(4)}-{owner}.copy"
 
 
-def is_copy(name: str) -> bool:
+def is_backup_name(name: str) -> bool:
     """Whether this is the file name of a backup of provd, or of the header of one."""
     try:
         return bool(_NAME.fullmatch(copy_of(name)) and time_of(name))
@@ -77,13 +77,13 @@ def is_copy(name: str) -> bool:
         return False
 
 
-def outdated(names: Iterable[str], newest: str, keyed_at: datetime) -> list[str]:
+def obsolete_files(names: Iterable[str], newest: str, keyed_at: datetime) -> list[str]:
     """Return the files among `names` that `newest` makes obsolete. Those of another provd stay.
 
     `KEEP` backups remain, with `newest`. Older headers go, and so do backups from before `keyed_at`, which
     have a former key. If `newest` is a header, all older files go.
     """
-    own = sorted(name for name in names if is_copy(name) and owner_of(name) == owner_of(newest))
+    own = sorted(name for name in names if is_backup_name(name) and owner_of(name) == owner_of(newest))
     older = [name for name in own if name != newest and copy_of(name) <= copy_of(newest)]
     usable = [name for name in older if not name.endswith(HEAD) and time_of(name) >= keyed_at]
     return [name for name in older if newest.endswith(HEAD) or name not in usable[1 - KEEP :]]

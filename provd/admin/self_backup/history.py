@@ -8,7 +8,7 @@ from datetime import datetime
 
 from attrs import frozen
 
-from provd.admin.self_backup.file_format import HEAD, copy_of, outdated, owner_of, time_of
+from provd.admin.self_backup.file_format import HEAD, copy_of, obsolete_files, owner_of, time_of
 from provd.store.admin import self_backup
 from provd.store.admin.self_backup import State
 from provd.store.database import Db
@@ -50,7 +50,7 @@ class History:
 
     def replaced(self, newest: str, place: str, names: Iterable[str]) -> list[str]:
         """Return the files among `names` to delete once the place has verified the backup `newest`."""
-        return outdated(self.own(names, place), newest, self.state.keyed_at or time_of(newest))
+        return obsolete_files(self.own(names, place), newest, self.state.keyed_at or time_of(newest))
 
     def newer(self, files: Mapping[str, Iterable[str]]) -> dict[str, list[str]]:
         """Return the backup files that a later state of this provd wrote, by place.
@@ -76,7 +76,7 @@ def newer_places(state: State) -> list[str]:
     return sorted(at for at, names in state.newer.items() if not all(name.endswith(HEAD) for name in names))
 
 
-def holds_back(state: State) -> bool:
+def blocks_new_backups(state: State) -> bool:
     """Whether this state must not write a backup, because that would hide the backups of a later state.
 
     If one of its own looks like the newest already, it does write: the next one tells a recovery that it is

@@ -14,7 +14,7 @@ from typing import TypeVar
 
 import trio
 
-from provd.admin.self_backup.file_format import HEAD, HEAD_BYTES, is_copy
+from provd.admin.self_backup.file_format import HEAD, HEAD_BYTES, is_backup_name
 from provd.domain.errors import ClusterFailed, OutsideFailed, SshFailed
 from provd.domain.text.wording import size
 from provd.host_os.config_backup.unpackaged_files import COPIES
@@ -81,7 +81,7 @@ async def on_named(
 async def list_copies(session: Session) -> dict[str, int]:
     """Return the size of each backup and header on the node, by file name."""
     rows = (line.partition(" ") for line in (await _run(session, "list")).splitlines())
-    return {name: int(count) for name, _, count in rows if is_copy(name) and count.isdecimal()}
+    return {name: int(count) for name, _, count in rows if is_backup_name(name) and count.isdecimal()}
 
 
 async def read_heads(root: ApiClient) -> list[bytes]:

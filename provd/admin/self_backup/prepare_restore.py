@@ -38,7 +38,7 @@ OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts", "
 
 
 @frozen(kw_only=True, eq=False)
-class Adoption:
+class UnpackedBackup:
     """An unpacked backup of provd, with what is needed to adapt it to this machine."""
 
     present: Contents

@@ -10,12 +10,12 @@ import trio
 from attrs import define, field, frozen
 
 from provd.admin.self_backup import swap
-from provd.admin.self_backup.contents import DATABASE, Contents, require_room
+from provd.admin.self_backup.contents import DATABASE, Contents, require_free_space
 from provd.admin.self_backup.file_format import BadCopy, OtherKey, owner_of, unpack
 from provd.admin.self_backup.history import History
 from provd.admin.self_backup.key import FIELD, CopyKey, KeyText, parse_recovery_key
-from provd.admin.self_backup.prepare_restore import Adoption
-from provd.admin.self_backup.search import borrow_access
+from provd.admin.self_backup.prepare_restore import UnpackedBackup
+from provd.admin.self_backup.search import sources_without_quorum
 from provd.admin.self_backup.sources import Fetched, Sources
 from provd.admin.self_backup.write import Copies
 from provd.cluster.connect.connect import ClusterConnector, ConnectRequest
@@ -80,7 +80,7 @@ class Restorer:
         async with self.copies.lock:
             if offset and (not await path.exists() or (await path.stat()).st_size != offset):
                 raise Conflict("the upload was interrupted. Begin it again")
-            require_room(self._work, offset + 2 * len(data))
+            require_free_space(self._work, offset + 2 * len(data))
             async with await path.open("ab" if offset else "wb") as file:
                 await file.write(data)
         return offset + len(data)
@@ -101,9 +101,9 @@ class Restorer:
                     self._place_sealing_key(adoption.unpacked / STATE_FILE_NAME)
                     # No other task runs from here on.
                     self._require_idle(busy)
-                    swap.decide(adoption.unpacked, swap.kept_dir(self._work.parent, adoption.at))
+                    swap.commit(adoption.unpacked, swap.kept_dir(self._work.parent, adoption.at))
                     self._is_decided = True
-                    self.contents.settings.build_again()
+                    self.contents.settings.request_rebuild()
             except StoreDamaged as exc:
                 raise Conflict(f"this provd cannot use the copy: {exc}") from exc
             except OSError as exc:
@@ -135,7 +135,7 @@ class Restorer:
                     name, contact = login.status.name or "", login.member(now())
                     if request.uploaded:
                         return _Found(cluster=name, contact=contact)
-                    sources = await borrow_access(login, key, self.contents.config.ssh)
+                    sources = await sources_without_quorum(login, key, self.contents.config.ssh)
                     return _Found(sources=sources, cluster=name, contact=contact)
         if request.uploaded:
             return _Found(cluster=self.contents.cluster_name)
@@ -151,7 +151,7 @@ class Restorer:
         sources = Sources(self.copies.admin.open_node, self.copies.members, state.directory)
         return _Found(sources=sources, cluster=self.contents.cluster_name)
 
-    async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> Adoption:
+    async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> UnpackedBackup:
         """Unpack the backup to restore: the uploaded file, or else the newest usable one.
 
         An outdated state gives way to the backups that it has not written, whatever their names say.
@@ -159,7 +159,7 @@ class Restorer:
         if (sources := found.sources) is None:
             return await self._unpack(found, None, key, work / "state", by)
 
-        async def take(name: str, newer_than: History | None) -> tuple[Fetched, Adoption]:
+        async def take(name: str, newer_than: History | None) -> tuple[Fetched, UnpackedBackup]:
             """Fetch the newest usable backup, and unpack it into the work folder `name`."""
             fetched = await sources.fetch_newest(key, work / "copy", newer_than)
             return fetched, await self._unpack(found, fetched, key, work / name, by)
@@ -177,7 +177,7 @@ class Restorer:
 
     async def _unpack(
         self, found: _Found, fetched: Fetched | None, key: CopyKey, directory: Path, by: str
-    ) -> Adoption:
+    ) -> UnpackedBackup:
         """Unpack the fetched backup, or else the uploaded file, into `directory`.
 
         Raises `Invalid` if it is unusable, and `Conflict` if it is for another cluster.
@@ -193,7 +193,7 @@ class Restorer:
             raise Conflict(
                 f"the copy is for the cluster {summary.cluster}, but provd has reached {found.cluster}"
             )
-        return Adoption(
+        return UnpackedBackup(
             present=self.contents,
             unpacked=directory,
             summary=summary,

@@ -122,7 +122,7 @@ async def _find_ssh_port(login: RootLogin, configured: int) -> int:
     return configured
 
 
-async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
+async def sources_without_quorum(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
     """Return the nodes as sources of backups, reached with the former provd's SSH key from the header of a
     backup.
 

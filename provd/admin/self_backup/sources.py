@@ -8,7 +8,7 @@ import trio
 from attrs import frozen
 
 from provd.admin.self_backup import directory, nodes
-from provd.admin.self_backup.contents import require_room
+from provd.admin.self_backup.contents import require_free_space
 from provd.admin.self_backup.file_format import HEAD, BadCopy, OtherKey, copy_of, verify
 from provd.admin.self_backup.history import History
 from provd.admin.self_backup.key import FIELD, CopyKey
@@ -58,7 +58,7 @@ class Sources:
         copies = sorted((file for file in files if not file[0].endswith(HEAD)), reverse=True)
         passed, with_other_key = list(newer_than.known if newer_than else ()), []
         for name, place, length in copies:
-            require_room(target.parent, 2 * length)
+            require_free_space(target.parent, 2 * length)
             problem = await self._fetch(name, place, length, target)
             try:
                 if problem is None:

@@ -30,7 +30,7 @@ def kept_dir(state_dir: Path, at: datetime) -> Path:
     return state_dir / f"recovery-{stamp(at)}"
 
 
-def decide(prepared: Path, kept: Path) -> None:
+def commit(prepared: Path, kept: Path) -> None:
     """Commit to a restore: sync `prepared` to disk and rename it to `kept` with the suffix .new, for `finish`
     to swap in.
 

@@ -16,7 +16,7 @@ from provd.admin.self_backup import directory, nodes, swap
 from provd.admin.self_backup.contents import Contents
 from provd.admin.self_backup.distribute import Survey, spread
 from provd.admin.self_backup.file_format import file_name
-from provd.admin.self_backup.history import ANYWHERE, History, discard_newer, holds_back, remember
+from provd.admin.self_backup.history import ANYWHERE, History, blocks_new_backups, discard_newer, remember
 from provd.admin.self_backup.jobs import COPIES, COPY_DIRECTORY
 from provd.admin.self_backup.key import CopyKey
 from provd.admin.self_backup.lockout import MESSAGE, Lockout
@@ -366,7 +366,7 @@ class Copies:
         """
         if self.lockout.is_locked_out:
             return MESSAGE
-        if holds_back(self.state):
+        if blocks_new_backups(self.state):
             return f"{outdated_message(self.state)}. {OUTDATED_ADVICE}"
         return "copies are off" if self.key is None else ""
 

@@ -14,7 +14,7 @@ from provd.system.keys import Seal
 MASK = "***"
 
 
-def _places(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], str]]:
+def _secret_fields(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], str]]:
     """Yield where a notification target or server type has a secret: the path of the mapping that holds it,
     that mapping, and its name there.
     """
@@ -38,7 +38,7 @@ def secrets_in(key: str, value: object) -> list[str]:
     """Return the secrets that the value of this setting contains, in plain text."""
     if key in SECRETS and isinstance(value, str):
         return [value]
-    return [str(holder[name]) for _, holder, name in _places(key, value)]
+    return [str(holder[name]) for _, holder, name in _secret_fields(key, value)]
 
 
 def masked(key: str, value: object) -> object:
@@ -46,7 +46,7 @@ def masked(key: str, value: object) -> object:
     if key in SECRETS:
         return MASK
     value = deepcopy(value)
-    for _, holder, name in _places(key, value):
+    for _, holder, name in _secret_fields(key, value):
         holder[name] = MASK
     return value
 
@@ -56,7 +56,7 @@ def without_secrets(key: str, value: object) -> object:
     if key in SECRETS or path_of(key)[0] == NOTIFY:
         return None
     value = deepcopy(value)
-    for _, holder, name in _places(key, value):
+    for _, holder, name in _secret_fields(key, value):
         del holder[name]
     return value
 
@@ -73,9 +73,9 @@ def restore_secrets(key: str, value: object, old: object) -> list[Problem]:
         """
         return (name, {**holder, name: ""} if name == "password" else None)
 
-    known = [(identity(holder, name), holder[name]) for _, holder, name in _places(key, old)]
+    known = [(identity(holder, name), holder[name]) for _, holder, name in _secret_fields(key, old)]
     problems: list[Problem] = []
-    for path, holder, name in _places(key, value):
+    for path, holder, name in _secret_fields(key, value):
         if holder[name] == MASK:
             holder[name] = next(
                 (secret for known_as, secret in known if known_as == identity(holder, name)), None

@@ -212,13 +212,13 @@ class Settings:
         moved = self.wanted.server.public_url != self._config.server.public_url
         return sorted((waiting | {keys.PUBLIC_URL}) if moved else waiting)
 
-    def build_again(self) -> None:
+    def request_rebuild(self) -> None:
         """Make the daemon rebuild its parts at once, even if it is busy, by ending `wait_until_due`."""
         self._is_urgent = True
         self.changed.notify()
 
     async def wait_until_due(self, busy: Callable[[], str]) -> Config:
-        """Wait until some keys are pending and nothing is `busy`, or `build_again` is called.
+        """Wait until some keys are pending and nothing is `busy`, or `request_rebuild` is called.
 
         Return the new configuration.
         """

@@ -55,7 +55,7 @@ def _lock(descriptor: int) -> bool:
     return True
 
 
-def need_room(path: Path, size: int) -> None:
+def require_free_space(path: Path, size: int) -> None:
     """Raise `Refused` unless `size` more bytes and a reserve fit on the file system of `path`."""
     free = shutil.disk_usage(path).free
     if free < size + SPARE_BYTES:

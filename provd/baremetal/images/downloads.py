@@ -97,7 +97,7 @@ class Downloads:
         active = [(key, file) for key, file in self._files.items() if file.readers]
         return sorted((_progress(key, file) for key, file in active), key=lambda progress: progress.since)
 
-    def is_reading(self, host_id: HostId) -> bool:
+    def is_downloading(self, host_id: HostId) -> bool:
         """Whether the host is downloading a file."""
         return self._readers[host_id] > 0
 

@@ -19,7 +19,7 @@ from urllib.parse import unquote, urlsplit
 import trio
 from attrs import asdict, frozen
 
-from provd.baremetal.images.disk import age, explain, need_room
+from provd.baremetal.images.disk import age, explain, require_free_space
 from provd.baremetal.images.files import KEPT_SECONDS, PIECE, move_to_trash
 from provd.baremetal.images.import_progress import Progress
 from provd.baremetal.images.installer_files import LARGEST_ISO
@@ -43,7 +43,7 @@ T = TypeVar("T")
 MOST_REDIRECTS = 5
 PAUSES = (0, 1, 2, 5, 10, 20)
 """Seconds before each further attempt. An attempt that gets further than all before starts the list again."""
-PASSING = (408, 429, 500, 502, 503, 504)
+RETRY_STATUSES = (408, 429, 500, 502, 503, 504)
 """Statuses after which another attempt may succeed."""
 
 
@@ -81,7 +81,7 @@ def parse_url(text: str) -> str:
     return text
 
 
-def shown(url: str) -> str:
+def redacted_url(url: str) -> str:
     """Return the URL for messages: shortened, and without fragment and query, which may contain a token."""
     return one_line(re.split("[?#]", url)[0], 200)
 
@@ -98,7 +98,7 @@ async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterato
         try:
             response = await client.send(wanted, stream=True)
         except InvalidURL as exc:
-            raise DownloadFailed(f"{shown(url)} redirects to an invalid URL") from exc
+            raise DownloadFailed(f"{redacted_url(url)} redirects to an invalid URL") from exc
         try:
             if response.next_request is None:
                 yield response
@@ -107,9 +107,9 @@ async def request(client: AsyncClient, url: str, start: int = 0) -> AsyncIterato
             with trio.move_on_after(1, shield=True):
                 await response.aclose()
         if response.next_request.url.scheme not in ("https", wanted.url.scheme):
-            raise DownloadFailed(f"{shown(url)} redirects to a connection without encryption")
+            raise DownloadFailed(f"{redacted_url(url)} redirects to a connection without encryption")
         wanted = response.next_request
-    raise DownloadFailed(f"{shown(url)} redirects more than {MOST_REDIRECTS} times")
+    raise DownloadFailed(f"{redacted_url(url)} redirects more than {MOST_REDIRECTS} times")
 
 
 @asynccontextmanager
@@ -213,8 +213,10 @@ async def _download(url: str, file: Path, progress: Progress) -> str:
         # If nothing has ever arrived, the URL is more likely wrong than the network down.
         if not (progress.total or present) or (pause := next(pauses, None)) is None:
             advice = ["Start the download again to continue it"] if furthest else []
-            raise DownloadFailed(f"cannot download {shown(url)}: {problem}", advice=advice)
-        log.info("the download of %s was interrupted (%s); continuing in %d s", shown(url), problem, pause)
+            raise DownloadFailed(f"cannot download {redacted_url(url)}: {problem}", advice=advice)
+        log.info(
+            "the download of %s was interrupted (%s); continuing in %d s", redacted_url(url), problem, pause
+        )
         await trio.sleep(pause)
 
 
@@ -230,8 +232,8 @@ async def _append(client: AsyncClient, url: str, file: Path, progress: Progress)
             return  # Nothing follows. The checksum shows whether the file is complete.
         done, total = _offset_and_size(response, url, present)
         if total > LARGEST_ISO:
-            raise BadImage(f"{shown(url)} has {total} bytes, the limit is 4 GiB")
-        await _in_thread(lambda: need_room(file.parent, total - present))
+            raise BadImage(f"{redacted_url(url)} has {total} bytes, the limit is 4 GiB")
+        await _in_thread(lambda: require_free_space(file.parent, total - present))
         progress.at(done, total)
         piece = bytearray()
 
@@ -244,7 +246,7 @@ async def _append(client: AsyncClient, url: str, file: Path, progress: Progress)
         async def save() -> None:
             nonlocal done
             if done + len(piece) > LARGEST_ISO:
-                raise BadImage(f"{shown(url)} is larger than the limit of 4 GiB")
+                raise BadImage(f"{redacted_url(url)} is larger than the limit of 4 GiB")
             await _in_thread(write)
             done += len(piece)
             piece.clear()
@@ -270,17 +272,19 @@ def _offset_and_size(response: Response, url: str, present: int) -> tuple[int, i
     `DownloadFailed` for any other error or a wrong range.
     """
     status = f"the server answered {response.status_code}"
-    if response.status_code in PASSING:
+    if response.status_code in RETRY_STATUSES:
         raise _Interrupted(status)
     if response.status_code == 200:  # also from a server that ignores `Range`
         return 0, int(response.headers.get("Content-Length", 0))
     if response.status_code != 206:
-        raise DownloadFailed(f"cannot download {shown(url)}: {status}")
+        raise DownloadFailed(f"cannot download {redacted_url(url)}: {status}")
     part = re.fullmatch(
         r"bytes ([0-9]{1,18})-[0-9]+/([0-9]{1,18}|\*)", response.headers.get("Content-Range", "")
     )
     if part is None or int(part[1]) > present:
-        raise DownloadFailed(f"cannot download {shown(url)}: the server sent another part than requested")
+        raise DownloadFailed(
+            f"cannot download {redacted_url(url)}: the server sent another part than requested"
+        )
     return int(part[1]), int(part[2].replace("*", "0"))
 
 

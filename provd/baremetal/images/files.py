@@ -25,9 +25,9 @@ from typing import BinaryIO
 from attrs import frozen
 
 from provd.baremetal.images import iso
-from provd.baremetal.images.disk import age, locked, need_room, open_source, sync
+from provd.baremetal.images.disk import age, locked, open_source, require_free_space, sync
 from provd.baremetal.images.drivers import DRIVERS, OLD_DRIVERS, PREVIOUS_DRIVERS, write_drivers
-from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, Found, find
+from provd.baremetal.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, FileStat, find
 from provd.baremetal.images.iso import ProxmoxIso, patched
 from provd.baremetal.images.iso9660 import Entry, Volume
 from provd.baremetal.images.signed_loaders import signed_loaders
@@ -45,7 +45,7 @@ SYNC_BYTES = 64 << 20
 """Sync after this many bytes, so that the reported progress is correct on slow disks."""
 KEPT_SECONDS = 24 * 3600.0
 """How long an interrupted import can be resumed."""
-PATIENCE_SECONDS = 0.2
+LOCK_WAIT_SECONDS = 0.2
 """How long to wait for the lock of an import. It tolerates other processes that only check the lock."""
 
 IMPORT_AGAIN = "Download or import the same ISO again: on the page Images, or with `provd image`."
@@ -104,7 +104,7 @@ class ImageFiles:
         """
         path = self.directory / f"{IMPORT}{parse_name(name)}"
         path.mkdir(mode=0o700, parents=True, exist_ok=True)
-        with locked(path, patience=PATIENCE_SECONDS) as free:
+        with locked(path, patience=LOCK_WAIT_SECONDS) as free:
             # Another import may have renamed it before we locked it.
             if not free or not path.exists():
                 raise Conflict(f"{name} is already being imported")
@@ -127,7 +127,7 @@ class ImageFiles:
             present = 0 if move or not target.exists() else target.stat().st_size
             reused = found.size if move else min(present, found.prepared_size)
             written = found.prepared_size - reused
-            need_room(partial, written + found.kernel.size + found.initrd.size)
+            require_free_space(partial, written + found.kernel.size + found.initrd.size)
             volume = Volume(file)
             extract(volume, found.kernel, partial / KERNEL)
             extract(volume, found.initrd, partial / INITRD)
@@ -222,7 +222,7 @@ class ImageFiles:
 
     # --- verify and list ---
 
-    def find(self, image: Image) -> Sequence[Found]:
+    def find(self, image: Image) -> Sequence[FileStat]:
         """Return path, size and time of the image's kernel, initrd and ISO, without reading them.
 
         Raises `BadImage` if one is missing or empty, or the ISO is truncated.

@@ -181,7 +181,7 @@ class InstallerAccess:
             return None
         return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
 
-    def has_read(self, operation: Operation, authorization: str | None) -> bool:
+    def has_iso_token(self, operation: Operation, authorization: str | None) -> bool:
         """Whether the Authorization header has the token from the operation's ISO.
 
         Always True before PVE 9.2, whose installer sends no token, and if the operation has no image.

@@ -59,7 +59,7 @@ def installer_files(directory: Path, mode_offset: int, mode_file: bytes) -> Mapp
 
 
 @frozen
-class Found:
+class FileStat:
     """Size and modification time of a file."""
 
     path: Path
@@ -73,7 +73,7 @@ class Found:
         return Extent(self.path, 0, self.size)
 
 
-def find(path: Path) -> Found:
+def find(path: Path) -> FileStat:
     """Return size and modification time of a file.
 
     Raises `BadImage` if it is missing, empty or not regular.
@@ -84,16 +84,16 @@ def find(path: Path) -> Found:
         raise BadImage(f"cannot read {path}: {(exc.strerror or str(exc)).lower()}") from exc
     if not stat.S_ISREG(status.st_mode) or not status.st_size:
         raise BadImage(f"{path} is empty or not a file. Import the image again")
-    return Found(path, status.st_size, status.st_mtime_ns)
+    return FileStat(path, status.st_size, status.st_mtime_ns)
 
 
-def etag(name: str, *sources: Found | bytes) -> str:
+def etag(name: str, *sources: FileStat | bytes) -> str:
     """Return an HTTP ETag that changes whenever a source may have changed.
 
     For a file it uses size and time, because an ISO is too large to hash.
     """
     digest = blake2b(name.encode(), digest_size=16)
     for source in sources:
-        known = f" {source.size} {source.changed}".encode() if isinstance(source, Found) else source
+        known = f" {source.size} {source.changed}".encode() if isinstance(source, FileStat) else source
         digest.update(known)
     return f'"{digest.hexdigest()}"'

@@ -44,7 +44,7 @@ CLEAN_UP = BackgroundJob(
     every=timedelta(days=1),
     overdue_after=timedelta(days=2),
 )
-WRITE_DOWN_SECONDS = 20.0
+FINISH_SECONDS = 20.0
 """The time limit for reporting the end of a job and cleaning up after it."""
 
 
@@ -129,7 +129,7 @@ class ImageJobs:
                 path, path.name, by=by, sha256=sha256, name=name, progress=progress
             )
 
-        return self._start(JobKind.IMPORT, path.name, by, work, nothing)
+        return self._start(JobKind.IMPORT, path.name, by, work, no_clean_up)
 
     def start_download(self, source: Source) -> Job:
         """Start a job that downloads and imports a file, unless the library has it already.
@@ -171,7 +171,7 @@ class ImageJobs:
         async def work(progress: Progress) -> Image:
             return await self.library.verify(name, by, progress)
 
-        return self._start(JobKind.VERIFY, name, by, work, nothing)
+        return self._start(JobKind.VERIFY, name, by, work, no_clean_up)
 
     async def append(self, upload: Upload, offset: int, data: bytes) -> Upload:
         """Write a chunk of an upload, like `Uploads.append`. The last chunk starts the import."""
@@ -293,7 +293,7 @@ class ImageJobs:
                 state, detail, error = JobState.FAILED, f"internal error ({type(exc).__name__})", exc
             with (
                 contained(self.library.fleet, "the clean-up after an image job"),
-                trio.move_on_after(WRITE_DOWN_SECONDS, shield=True),
+                trio.move_on_after(FINISH_SECONDS, shield=True),
             ):
                 await self._report(job, state, detail)
                 await afterwards(error)
@@ -314,7 +314,7 @@ class ImageJobs:
         )
 
 
-async def nothing(_: Exception | None) -> None:
+async def no_clean_up(_: Exception | None) -> None:
     """Do nothing: the `afterwards` callback of a job that needs no clean-up."""
 
 

@@ -113,7 +113,7 @@ class ImageLibrary:
             raise Invalid(f"the path {str(source)[:200]} must be absolute", "path")
         expected = parse_sha256(sha256) if sha256 else None
         wanted = parse_name(name) if name else None
-        tick = watched(progress)
+        tick = progress_callback(progress)
 
         def work() -> Image:
             with open_source(source) as file:
@@ -177,7 +177,9 @@ class ImageLibrary:
             )
         final = parse_name(name or file_name)
         expected = parse_sha256(sha256) if sha256 else None
-        tool = await self._in_thread(lambda: self.tools.add(source, final, expected, watched(progress)))
+        tool = await self._in_thread(
+            lambda: self.tools.add(source, final, expected, progress_callback(progress))
+        )
         await self.fleet.note(
             NewActivity(
                 event=Event.IMAGE_IMPORTED, message=f"{by} imported the tool {final} ({size(tool.size)})"
@@ -197,7 +199,7 @@ class ImageLibrary:
     async def verify(self, name: str, by: str, progress: Progress | None = None) -> Image:
         """Check all files of an image. Raises `BadImage` if they have changed since the import."""
         image = self.named(name)
-        tick = watched(progress)
+        tick = progress_callback(progress)
 
         def work() -> None:
             self.files.verify(image.name, image.prepared_sha256, image.mode_offset, tick)
@@ -282,7 +284,7 @@ class ImageLibrary:
     def _is_intact(self, image: Image) -> bool:
         """Whether all files of the image pass the full checksum verification. Call it in a worker thread."""
         try:
-            self.files.verify(image.name, image.prepared_sha256, image.mode_offset, watched(None))
+            self.files.verify(image.name, image.prepared_sha256, image.mode_offset, progress_callback(None))
         except BadImage:
             return False
         return True
@@ -295,7 +297,7 @@ class ImageLibrary:
             raise explain(exc) from exc
 
 
-def watched(progress: Progress | None) -> Tick:
+def progress_callback(progress: Progress | None) -> Tick:
     """Return a callback for a worker thread that updates `progress`, and raises if its task was cancelled."""
 
     def tick(done: int, total: int) -> None:

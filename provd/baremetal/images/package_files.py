@@ -10,7 +10,7 @@ from typing import Any, BinaryIO
 from attrs import frozen
 
 from provd.baremetal.images.iso9660 import Entry
-from provd.baremetal.images.signed_loaders import find_files
+from provd.baremetal.images.signed_loaders import find_data_archive
 from provd.domain.errors import BadImage
 
 
@@ -31,7 +31,7 @@ def package_files(
     `check` is called often, and can raise to stop. Raises `BadImage`.
     """
     try:
-        archive = Piece(iso, *find_files(iso, package.offset, package.size))
+        archive = FileSlice(iso, *find_data_archive(iso, package.offset, package.size))
         with tarfile.open(fileobj=archive, mode="r|*") as files:
             for member in files:
                 check()
@@ -43,7 +43,7 @@ def package_files(
         raise BadImage(f"{package.name} on the ISO is damaged, or has an unknown format: {exc}") from exc
 
 
-class Piece(RawIOBase):
+class FileSlice(RawIOBase):
     """A readable stream of the bytes from `at` to `end` of a file."""
 
     def __init__(self, file: BinaryIO, at: int, end: int) -> None:

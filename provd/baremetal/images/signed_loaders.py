@@ -25,7 +25,7 @@ SOURCES: Mapping[str, tuple[str, str]] = {
 """The package that has each file, and its path there."""
 
 LARGEST_PACKAGE = 16 << 20
-NODE_HEADER = 60
+AR_MEMBER_HEADER = 60
 """The size of a member's header in an `ar` archive: the name in 16 bytes, the size in 10 bytes at 48
 (deb(5)).
 """
@@ -47,13 +47,13 @@ def read_package(package: bytes, path: str) -> bytes:
 
     Raises `KeyError` if there is no such file, and other errors if the package is damaged.
     """
-    start, end = find_files(BytesIO(package), 0, len(package))
+    start, end = find_data_archive(BytesIO(package), 0, len(package))
     with tarfile.open(fileobj=BytesIO(package[start:end])) as files:
         file = files.extractfile(path)
         return file.read() if file is not None else b""
 
 
-def find_files(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
+def find_data_archive(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
     """Return the offsets of start and end of `data.tar` in the Debian package of `size` bytes at `start`.
 
     That archive has the package's files (deb(5)). Raises `tarfile.ReadError` if there is none.
@@ -61,11 +61,11 @@ def find_files(file: BinaryIO, start: int, size: int) -> tuple[int, int]:
     at, end = start + len(b"!<arch>\n"), start + size
     while at < end:
         file.seek(at)
-        header = file.read(NODE_HEADER)
+        header = file.read(AR_MEMBER_HEADER)
         digits = header[48:58].strip()
         if not digits.isdigit():
             break
-        at += NODE_HEADER
+        at += AR_MEMBER_HEADER
         if header.startswith(b"data.tar"):
             return at, min(at + int(digits), end)
         at += int(digits) + int(digits) % 2

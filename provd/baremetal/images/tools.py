@@ -16,7 +16,7 @@ from pathlib import Path
 
 from attrs import frozen
 
-from provd.baremetal.images.disk import need_room, open_source, sync
+from provd.baremetal.images.disk import open_source, require_free_space, sync
 from provd.baremetal.images.files import KEPT_SECONDS, NAME, PIECE, TOOLS, Tick
 from provd.baremetal.images.installer_files import LARGEST_ISO
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
@@ -95,7 +95,7 @@ class Tools:
                 total, digest = os.fstat(file.fileno()).st_size, sha256()
                 if total > LARGEST_ISO:
                     raise BadImage(f"{source} is too large: {total} bytes, the limit is 4 GiB")
-                need_room(self.directory, total)
+                require_free_space(self.directory, total)
                 while piece := file.read(PIECE):
                     digest.update(piece)
                     copy.write(piece)

@@ -17,7 +17,7 @@ from typing import TypeVar
 import trio
 from attrs import define, field
 
-from provd.baremetal.images.disk import age, explain, need_room, sync
+from provd.baremetal.images.disk import age, explain, require_free_space, sync
 from provd.baremetal.images.files import move_to_trash, parse_name, parse_sha256
 from provd.baremetal.images.installer_files import LARGEST_ISO
 from provd.baremetal.images.tools import identify, identify_file
@@ -164,7 +164,7 @@ class Uploads:
         for path in self._directory.iterdir():
             if path.name not in self._known and age(path) > KEPT_SECONDS:
                 move_to_trash(path, self._images_dir)
-        need_room(self._directory, upload.size)
+        require_free_space(self._directory, upload.size)
         directory = self._directory / upload.id
         directory.mkdir(mode=0o700)
         (directory / "data").touch()

@@ -77,7 +77,7 @@ def build_first_boot_script(
     return script.encode()
 
 
-def by_hand_command(*, gpu: bool, ssh_port: int) -> str:
+def manual_install_command(*, gpu: bool, ssh_port: int) -> str:
     """Return the command that runs the part of the first-boot script that a manual installation needs."""
     values = {"GPU": "yes" if gpu else "no", "SSH_PORT": str(ssh_port)}
     return shell(fill(TEMPLATE, dict.fromkeys(_PLACEHOLDER.findall(TEMPLATE), "") | values), "by-hand")

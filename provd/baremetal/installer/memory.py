@@ -13,7 +13,7 @@ NEEDED_MIB = (((9, 0), 8 * 1024), ((8, 2), 6 * 1024))
 Measured: 8.4-1 starts with 5.5 GiB, but not with 4; 9.2-1 with 6, but not with 5.5. With 7 GiB, 9.x ran out
 of space during the installation.
 """
-KEPT_BACK = 0.1
+RESERVED_SHARE = 0.1
 """Share of the installed memory that firmware and graphics may reserve."""
 
 
@@ -28,4 +28,4 @@ def memory_needed(release: str) -> int:
 
 def fits(release: str, memory_mib: int | None) -> bool:
     """Whether a machine with this reported memory can install `release`. True if unknown."""
-    return memory_mib is None or memory_mib >= memory_needed(release) * (1 - KEPT_BACK)
+    return memory_mib is None or memory_mib >= memory_needed(release) * (1 - RESERVED_SHARE)

@@ -17,7 +17,7 @@ from cattrs import override
 
 from provd.domain.baremetal.hardware import MAX_NAME, Disk, Hardware, Link, hardware_name
 from provd.domain.baremetal.identity import Identity, real_serials, real_uuid
-from provd.domain.baremetal.wipe import DiskState, WipedDisk, named
+from provd.domain.baremetal.wipe import DiskState, WipedDisk, with_unique_names
 from provd.domain.disks.contents import Content, content
 from provd.domain.disks.names import family
 from provd.domain.disks.pool_member import PoolMember
@@ -325,7 +325,7 @@ class LiveInfo(MachineInfo):
 
         A disk without a serial number of its own gets a name that is only valid during this boot.
         """
-        return named([disk.wiped_disk for disk in self.disks], self.boot)
+        return with_unique_names([disk.wiped_disk for disk in self.disks], self.boot)
 
 
 @frozen(kw_only=True)

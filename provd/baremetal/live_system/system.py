@@ -64,14 +64,14 @@ def build_system() -> LiveSystem:
     tools = find_tools()
     directories = {str(parent) for name in tools for parent in PurePath(name).parents[:-2]}
     entries = [
-        *keep_init(),
+        *init_entries(),
         *(cpio.directory(name) for name in sorted({f"provd/{name}" for name in DIRECTORIES} | directories)),
         *(cpio.file(f"provd/{name}", content, 0o755) for name, content in scripts()),
     ]
     return LiveSystem(cpio.archive(entries), binaries={"provd/bin/busybox": busybox}, tools=tools)
 
 
-def keep_init() -> list[cpio.Entry]:
+def init_entries() -> list[cpio.Entry]:
     """Return cpio entries that make /init provd's, and keep the installer's as /provd/installer-init.
 
     The kernel parameter `rdinit` would do this too, but the installer copies it into the command line of the

@@ -17,7 +17,7 @@ TIMES = 3
 GAP_SECONDS = 0.1
 """The pause between packets. Several are sent, because switches may drop broadcasts while a link comes up."""
 
-EVERYBODY = IPv4Address("255.255.255.255")
+LIMITED_BROADCAST = IPv4Address("255.255.255.255")
 
 
 @frozen(kw_only=True)
@@ -79,7 +79,7 @@ async def wake(mac: Mac, *, broadcast: IPv4Address, source: IPv4Address, port: i
             await socket.bind((str(source), 0))
             for number in range(TIMES):
                 await trio.sleep(GAP_SECONDS if number else 0)
-                for target in {broadcast, EVERYBODY}:
+                for target in {broadcast, LIMITED_BROADCAST}:
                     await socket.sendto(packet, (str(target), port))
     except OSError as exc:
         raise PowerFailed(

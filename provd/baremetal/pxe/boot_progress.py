@@ -46,7 +46,7 @@ CONTACTS = 64
 HOST_LINES, HOST_LINE_SECONDS = 40, 20.0
 """Activity rows of one host at once, and the time until the next one. A boot has about ten."""
 
-BEGINNINGS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
+FIRST_HOPS = frozenset({Hop.DISCOVER, Hop.BOOT_SERVER, Hop.SHIM, Hop.LOADER, Hop.IPXE, Hop.SCRIPT})
 """The steps that can start a boot. Later ones may repeat within one boot, because iPXE tries again."""
 
 REPORTED_ELSEWHERE = frozenset({Hop.SCRIPT, Hop.ANSWER, Hop.REPORT, Hop.PHONE_HOME})
@@ -56,7 +56,7 @@ ORDER = {hop: place for place, hop in enumerate(Hop)}
 
 
 @frozen(kw_only=True)
-class Heard:
+class TimedContact:
     """A contact from a booting machine, with its time."""
 
     contact: Contact
@@ -64,7 +64,7 @@ class Heard:
 
 
 @frozen(kw_only=True)
-class Station:
+class BootStep:
     """A step of one boot, with when and how often it occurred."""
 
     message: str
@@ -102,7 +102,7 @@ class Watch:
 class Boot:
     """Everything from one power-on to the next. `Hop` limits its size."""
 
-    stations: dict[Hop, Station] = Factory(dict)
+    stations: dict[Hop, BootStep] = Factory(dict)
     latest: Hop | None = None
     missing: dict[Hop, Missing] = Factory(dict)
     """The missing steps, by the step before each. Logged once, and kept even if the step comes later."""
@@ -111,10 +111,10 @@ class Boot:
 
 
 @frozen(kw_only=True)
-class PresentBoot:
+class CurrentBoot:
     """A copy of a machine's current boot."""
 
-    stations: Mapping[Hop, Station]
+    stations: Mapping[Hop, BootStep]
     latest: Hop
     watch: Watch | None
     missing: Missing | None
@@ -126,24 +126,24 @@ class Machine:
 
     registered: bool = False
     boot: Boot = Factory(Boot)
-    contacts: deque[Heard] = Factory(lambda: deque(maxlen=CONTACTS))
-    last: Heard | None = None
+    contacts: deque[TimedContact] = Factory(lambda: deque(maxlen=CONTACTS))
+    last: TimedContact | None = None
     address: str = ""
     heard_at: float = -math.inf
     logged_at: float = -math.inf
     watch: Watch | None = None
 
-    def note(self, heard: Heard, at: float) -> bool:
+    def note(self, heard: TimedContact, at: float) -> bool:
         """Record a boot step of this machine, and return whether to log it: False for a recent repetition.
 
         An early step after a later one or after a long pause begins a new boot. `at` is Trio's clock.
         """
         hop = heard.contact.hop
-        if hop in BEGINNINGS and (at - self.heard_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)):
+        if hop in FIRST_HOPS and (at - self.heard_at > NEW_BOOT_SECONDS or self._is_before_latest(hop)):
             self.boot, self.watch = Boot(), None
         same = self.boot.latest is hop and self.last is not None and self.last.contact == heard.contact
         repeated = same and at - self.logged_at < REPEATED_SECONDS
-        before = self.boot.stations.get(hop, Station(message="", first=heard.at, last=heard.at, times=0))
+        before = self.boot.stations.get(hop, BootStep(message="", first=heard.at, last=heard.at, times=0))
         self.boot.stations[hop] = evolve(
             before, message=heard.contact.message, last=heard.at, times=before.times + 1
         )
@@ -216,7 +216,7 @@ class BootTrail:
         are only counted.
         """
         contact = evolve(contact, message=one_line(contact.message, MESSAGE_LIMIT))
-        at, heard = trio.current_time(), Heard(contact=contact, at=now())
+        at, heard = trio.current_time(), TimedContact(contact=contact, at=now())
         host = self._host_of(contact.mac)
         machine = self._machine(contact.mac, registered=host is not None)
         is_new = machine.note(heard, at)
@@ -268,27 +268,27 @@ class BootTrail:
         machine = self._machines.get(mac)
         return machine is not None and machine.heard_at > since
 
-    async def wait_contact(self, mac: Mac, since: float) -> None:
+    async def wait_for_contact(self, mac: Mac, since: float) -> None:
         """Wait until the machine has taken a boot step after `since`, on Trio's clock."""
         while not self.has_contacted(mac, since):
             await self._work.next().wait()
 
-    def trail_of(self, mac: Mac) -> list[Heard]:
+    def trail_of(self, mac: Mac) -> list[TimedContact]:
         """Return the logged boot steps of a machine, registered or not, oldest first."""
         machine = self._machines.get(mac)
         return list(machine.contacts) if machine else []
 
-    def last_of(self, mac: Mac) -> Heard | None:
+    def last_of(self, mac: Mac) -> TimedContact | None:
         """Return the machine's last boot step, logged or not, or None if there is none."""
         machine = self._machines.get(mac)
         return machine.last if machine else None
 
-    def boot_of(self, mac: Mac) -> PresentBoot | None:
+    def boot_of(self, mac: Mac) -> CurrentBoot | None:
         """Return a copy of the state of the machine's current boot, or None if it has taken no step."""
         machine = self._machines.get(mac)
         if machine is None or machine.boot.latest is None:
             return None
-        return PresentBoot(
+        return CurrentBoot(
             stations=dict(machine.boot.stations),
             latest=machine.boot.latest,
             watch=machine.watch,
@@ -316,7 +316,7 @@ class BootTrail:
             del self._machines[next(unregistered, oldest)]
         return machine
 
-    def _expect(self, machine: Machine, host: Host | None, heard: Heard, at: float) -> None:
+    def _expect(self, machine: Machine, host: Host | None, heard: TimedContact, at: float) -> None:
         """Set the deadline for the next boot step if the host is offered the installer, else clear it."""
         before, machine.watch = machine.watch, None
         hop = heard.contact.hop

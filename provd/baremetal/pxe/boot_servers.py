@@ -23,7 +23,7 @@ from provd.baremetal.pxe import interfaces
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.baremetal.pxe.database_policy import HostBootPolicy
 from provd.baremetal.pxe.dhcp import server as dhcp_server
-from provd.baremetal.pxe.dhcp.proxy import Directions, Ports
+from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
 from provd.baremetal.pxe.ipxe.boot_files import BootFiles
 from provd.baremetal.pxe.ipxe.loaders import Loaders, identify, load_loaders
 from provd.baremetal.pxe.neighbours import Neighbours
@@ -31,7 +31,7 @@ from provd.baremetal.pxe.tftp import server as tftp_server
 from provd.baremetal.pxe.tftp.transfer import Outcome, Read
 from provd.config.provisioning import Config, PxeSection, ServerSection
 from provd.domain.baremetal.machine_contacts import Contact, Hop
-from provd.domain.errors import ConfigError, NotFound, leaves_of
+from provd.domain.errors import ConfigError, NotFound, flatten_errors
 from provd.domain.hosts import HostId, Mac
 from provd.domain.text import wording
 from provd.store.database import now
@@ -201,7 +201,7 @@ async def serve_at(
                 await nursery.start(open_servers, address.ip, config, boot, boot_policy)
                 report("")
         except* (ConfigError, OSError) as group:
-            report(str(leaves_of(group)[0]))
+            report(str(flatten_errors(group)[0]))
         await trio.sleep(RETRY_SECONDS)
 
 
@@ -216,7 +216,7 @@ async def open_servers(
     """Serve DHCP and TFTP until cancelled. Raises `ConfigError` if a port cannot be opened."""
     server, (interface, subnet) = config.server, config.pxe.lan
     base_url = url_at(server, address)
-    directions = Directions(
+    directions = BootLocations(
         loader_for=lambda firmware, wanted: (
             loader.name if (loader := boot.loaders.pick(firmware.architecture, wanted)) else None
         ),

@@ -21,7 +21,7 @@ from provd.store.host_changes import MESSAGE_LIMIT, Change, Fleet
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.rate_limit import RateLimit
 
-TOGETHER_SECONDS = 1.0
+BATCH_SECONDS = 1.0
 """How long a batch collects machines before it is written."""
 NAMED = 5
 """New machines that one activity row lists by MAC."""
@@ -89,7 +89,7 @@ class DiscoveredMachines:
             changed = self._change_signal.next()
             if not self._heard:
                 await changed.wait()
-            await trio.sleep(TOGETHER_SECONDS if available else PAUSE_SECONDS)
+            await trio.sleep(BATCH_SECONDS if available else PAUSE_SECONDS)
             available = await self.write()
 
 

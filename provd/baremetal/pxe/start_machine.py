@@ -60,7 +60,7 @@ class NetworkStart:
         began, host = trio.current_time(), self.power.fleet.host(host_id)
         if self._was_logged(host, Event.HOST_RESTARTED, Event.HOST_POWER):  # also before a restart of provd
             with trio.move_on_after(CONTACT_SECONDS):
-                await self.trail.wait_contact(host.mac, began)
+                await self.trail.wait_for_contact(host.mac, began)
                 return
         drivers = self.power.drivers(host)
         if not drivers:
@@ -83,7 +83,7 @@ class NetworkStart:
             with trio.move_on_after(CONTACT_SECONDS):
                 async with trio.open_nursery() as nursery:
                     nursery.start_soon(self._warn_unless_confirmed, host, driver, action)
-                    await self.trail.wait_contact(host.mac, began)
+                    await self.trail.wait_for_contact(host.mac, began)
                     nursery.cancel_scope.cancel()
                 return
             silence = (
@@ -147,7 +147,7 @@ class NetworkStart:
         """Wait `HANG_SECONDS` for a stalled PXE boot to continue, and otherwise reset the machine once."""
         since = trio.current_time()
         with trio.move_on_after(HANG_SECONDS):
-            await self.trail.wait_contact(host.mac, since)
+            await self.trail.wait_for_contact(host.mac, since)
             return
         await self._reset_once(host)
 

@@ -22,7 +22,7 @@ IP_PMTUDISC_DONT = 0
 PACKET_INFO = struct.Struct("=I4s4s")
 """struct in_pktinfo: interface, the local address for it, the address in the datagram's header."""
 ANCILLARY_SPACE = stdlib.CMSG_SPACE(PACKET_INFO.size)
-NOWHERE = IPv4Address(0)
+UNSPECIFIED = IPv4Address(0)
 
 LARGEST_QUEUE = 1 << 20
 """Receive buffer in bytes: over a thousand small datagrams (the kernel counts 768 bytes for each)."""
@@ -37,7 +37,7 @@ class Datagram:
     local: IPv4Address
     """Our address for this client. For a broadcast: that of the receiving interface."""
     ifindex: int
-    target: IPv4Address = field(default=NOWHERE)
+    target: IPv4Address = field(default=UNSPECIFIED)
     """The destination address: ours, or a broadcast address."""
 
 
@@ -89,10 +89,12 @@ async def receive(sock: trio.socket.SocketType, limit: int) -> Datagram:
 
     Raises OSError, but not for ICMP errors about earlier replies: the socket is not connected.
     """
-    return arrived(*await sock.recvmsg(limit, ANCILLARY_SPACE))
+    return parse_datagram(*await sock.recvmsg(limit, ANCILLARY_SPACE))
 
 
-def arrived(data: bytes, ancillary: Sequence[tuple[int, int, bytes]], flags: int, peer: object) -> Datagram:
+def parse_datagram(
+    data: bytes, ancillary: Sequence[tuple[int, int, bytes]], flags: int, peer: object
+) -> Datagram:
     """Build a `Datagram` from the result of recvmsg."""
     host, port = cast(tuple[str, int], peer)
     for level, kind, content in ancillary:
@@ -123,7 +125,7 @@ async def send(
     data: bytes,
     peer: tuple[str, int],
     *,
-    source: IPv4Address = NOWHERE,
+    source: IPv4Address = UNSPECIFIED,
     ifindex: int = 0,
 ) -> None:
     """Send one datagram from the given address and interface. Raises OSError.
@@ -131,7 +133,7 @@ async def send(
     0 lets the kernel choose. Always set both for a broadcast: the kernel would send it to the default
     route, or fail without one.
     """
-    await sock.sendmsg([data], leaving(source, ifindex), 0, peer)
+    await sock.sendmsg([data], source_ancillary(source, ifindex), 0, peer)
 
 
 def checksum(content: bytes) -> int:
@@ -143,7 +145,7 @@ def checksum(content: bytes) -> int:
     return ~total & 0xFFFF
 
 
-def leaving(source: IPv4Address, ifindex: int) -> list[tuple[int, int, bytes]]:
+def source_ancillary(source: IPv4Address, ifindex: int) -> list[tuple[int, int, bytes]]:
     """Return the ancillary data for sendmsg that selects the source address and interface."""
-    info = PACKET_INFO.pack(ifindex, source.packed, NOWHERE.packed)
+    info = PACKET_INFO.pack(ifindex, source.packed, UNSPECIFIED.packed)
     return [(stdlib.IPPROTO_IP, IP_PKTINFO, info)]

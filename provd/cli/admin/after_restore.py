@@ -25,8 +25,8 @@ def find_missing(file: Path | None) -> list[str]:
     """
     config = load_settings(file, os.environ)
     with open_state(config) as store:
-        missing = list(_images(config, store))
-        for find in (_server_types, _missing_sealing_key):
+        missing = list(_missing_images(config, store))
+        for find in (_missing_server_types, _missing_sealing_key):
             try:
                 missing += find(config, store)
             except ConfigError as exc:
@@ -38,7 +38,7 @@ def find_missing(file: Path | None) -> list[str]:
     return list(dict.fromkeys(missing))
 
 
-def _images(config: Config, store: Store) -> Iterator[str]:
+def _missing_images(config: Config, store: Store) -> Iterator[str]:
     """Yield a message for each image in the database whose files are missing or have a problem."""
     files = ImageFiles(config.paths.images_dir)
     for image in store.read(images.everything):
@@ -46,7 +46,7 @@ def _images(config: Config, store: Store) -> Iterator[str]:
             yield f"the files of the image {image.name} (SHA-256 {image.sha256}). {IMPORT_AGAIN}"
 
 
-def _server_types(config: Config, store: Store) -> Iterator[str]:
+def _missing_server_types(config: Config, store: Store) -> Iterator[str]:
     """Yield a message if hosts in the database use server types that are not defined."""
     used = {host.server_type for host in store.read(hosts.everyone)}
     if unknown := sorted(used - open_server_types(config).current.keys()):

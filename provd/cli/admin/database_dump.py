@@ -6,7 +6,7 @@ import click
 
 from provd.cli.client import Client
 from provd.cli.output import confirm, yes_option
-from provd.cli.output_file import FILE, described, writing
+from provd.cli.output_file import FILE, describe_file, writing
 
 
 @click.command()
@@ -27,7 +27,7 @@ def backup(client: Client, file: Path) -> None:
             with client.stream("/api/backup") as response:
                 target.writelines(response.iter_bytes())
     click.echo(
-        f"Saved the database to {described(file)}. "
+        f"Saved the database to {describe_file(file)}. "
         "The YAML files, the database key and the images are not in it",
         err=True,
     )

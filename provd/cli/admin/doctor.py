@@ -9,7 +9,7 @@ import click
 from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, output_option, print_checks, print_json, yes_option
-from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
+from provd.cli.output_file import FILE, STDOUT, default_file, describe_file, writing
 from provd.domain.errors import ConfigError
 from provd.system import clock
 from provd.web.deprecated.fields import findings
@@ -106,7 +106,7 @@ def report(client: Client, operation: str | None, output: Path | None, yes: bool
     with writing(file, ["report", *filter(None, [operation]), "--output"], replaces=overwrites) as target:
         target.write(text.encode())
     summary = text.partition("\n\n")[0].splitlines()[1:]
-    click.echo("\n".join([f"Saved the report to {described(file)}", *summary]), err=True)
+    click.echo("\n".join([f"Saved the report to {describe_file(file)}", *summary]), err=True)
 
 
 def report_text(client: Client, operation: str | None) -> str:

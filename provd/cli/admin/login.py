@@ -75,7 +75,7 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
         if not sys.stdin.isatty():
             raise WrongUse("Confirm the certificate with --fingerprint")
         click.confirm("Is it the same?", abort=True, err=True)
-    elif not is_same(expected, actual):
+    elif not is_same_fingerprint(expected, actual):
         raise Failed(
             f"The certificate of {url} does not match --fingerprint: its SHA-256 is {actual}. Someone may "
             "intercept the connection"
@@ -83,7 +83,7 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
     return certificate
 
 
-def is_same(typed: str, found: str) -> bool:
+def is_same_fingerprint(typed: str, found: str) -> bool:
     """Whether a fingerprint that the user typed, in any accepted format, equals the actual one."""
     from provd.config.fields import fingerprint
 

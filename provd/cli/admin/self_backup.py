@@ -10,7 +10,7 @@ import click
 
 from provd.admin.self_backup.key import parse_recovery_key
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import ask_login, login_options, with_login
+from provd.cli.cluster.root_login import ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Failed, Unanswered, Unreachable, WrongUse
 from provd.cli.output import (
     age,
@@ -22,7 +22,7 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
-from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
+from provd.cli.output_file import FILE, STDOUT, default_file, describe_file, writing
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.system import clock
@@ -65,7 +65,7 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
     command = ["recovery", "on", *["--new-key"] * new_key]
     with writing(key_file, command, is_text=True, replaces=False) as file:
         file.write(key["file"].encode())
-    click.echo(f"Wrote the recovery key to {described(key_file)}. Keep it outside the cluster", err=True)
+    click.echo(f"Wrote the recovery key to {describe_file(key_file)}. Keep it outside the cluster", err=True)
     with redirect_stdout(sys.stderr if key_file == STDOUT else sys.stdout):
         show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}))
 
@@ -117,7 +117,7 @@ def download(client: Client, file: Path) -> None:
         client.stream(f"{PATH}/file", COPY_SECONDS) as got,
     ):
         target.writelines(got.iter_bytes())
-    click.echo(f"Saved a copy to {described(file)}. Keep it on another machine than provd", err=True)
+    click.echo(f"Saved a copy to {describe_file(file)}. Keep it on another machine than provd", err=True)
 
 
 @recovery.command()
@@ -148,7 +148,7 @@ def restore(
         if not piece:
             raise WrongUse(f"{file.name} is empty")
         offset = client.append(f"{PATH}/upload", offset, piece)["offset"]
-    take_over(client, request, login)
+    restore_from_backup(client, request, login)
 
 
 @recovery.command()
@@ -159,7 +159,7 @@ def restore(
 def others(client: Client, remove: bool, with_copies: bool, yes: bool) -> None:
     """Look for what another provd has left in the cluster."""
     found = client.post(f"{PATH}/others")
-    if not print_others(found):
+    if not print_other_instances(found):
         click.echo("Found nothing of another provd", err=True)
     elif remove:
         lost = " Its copies are deleted for good." if with_copies else ""
@@ -188,7 +188,7 @@ def read_key(file: IO[bytes] | None) -> str:
         raise WrongUse(f"{file.name} is not the file of a recovery key") from exc
 
 
-def take_over(client: Client, request: Json, login: Json) -> None:
+def restore_from_backup(client: Client, request: Json, login: Json) -> None:
     """Restore provd from one of its backups, and wait until it runs with the restored state.
 
     On a terminal, it offers to correct the login, and asks before this provd's own state is replaced.
@@ -199,13 +199,13 @@ def take_over(client: Client, request: Json, login: Json) -> None:
         return dict(client.post(f"{PATH}/restore", {**request, "login": login or None}))
 
     try:
-        done = with_login(login, send)
+        done = retry_login(login, send)
     except Unanswered as exc:
         if exc.field != "replace" or not sys.stdin.isatty():
             raise
         click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
         request = {**request, "replace": True}
-        done = with_login(login, send)
+        done = retry_login(login, send)
     deadline = time.monotonic() + START_SECONDS
     while (current := _status(client)) is None or current["recovered_at"] != done["recovered_at"]:
         if time.monotonic() > deadline:
@@ -225,7 +225,7 @@ def _status(client: Client) -> Json | None:
     return None
 
 
-def print_others(found: Json) -> bool:
+def print_other_instances(found: Json) -> bool:
     """Print the backups and the access that another provd has left in the cluster.
 
     Returns whether there are any.
@@ -259,7 +259,7 @@ def show(found: Json, output: str = "table") -> None:
         if found["on"] and (needed := found.get("needed_offline")):
             title = "For a recovery without the internet (`provd manual recovery`), keep ready:"
             click.echo("\n- ".join([title, *needed]), err=True)
-        print_others(found)
+        print_other_instances(found)
         print_checks([found["check"]] if found["check"] else [])
     if found["check"]:
         raise click.exceptions.Exit(Blocked.exit_code)

@@ -17,7 +17,7 @@ def machine() -> None:
     """Find new machines, and confirm that a machine is yours."""
 
 
-def waiting(client: Client) -> list[Json]:
+def waiting_machines(client: Client) -> list[Json]:
     """Return the machines that wait for the user to confirm or dismiss them."""
     machines: list[Json] = client.get("/api/machines")["machines"]
     return machines
@@ -28,7 +28,7 @@ def waiting(client: Client) -> list[Json]:
 @click.pass_obj
 def list_machines(client: Client, output: str) -> None:
     """List machines that an operation asks you to confirm."""
-    machines = waiting(client)
+    machines = waiting_machines(client)
     if output == "json":
         print_json(machines)
         return
@@ -88,7 +88,7 @@ def decide(client: Client, keys: tuple[str, ...], method: str, done: str) -> Non
 
     Raises `Failed` before any change if a key is unknown.
     """
-    hosts = {machine["key"]: machine for machine in waiting(client)}
+    hosts = {machine["key"]: machine for machine in waiting_machines(client)}
     if unknown := set(keys) - hosts.keys():
         raise Failed(f"Not waiting for a decision: {', '.join(sorted(unknown))}. See `provd machine list`")
     for key in keys:

@@ -150,10 +150,10 @@ def import_image(
     if client.is_offline:
         from provd.cli import offline
 
-        with shown("Importing") as progress:
+        with progress_bar("Importing") as progress:
             imported = offline.import_image(client.config_file, file, sha256, name, make_default, progress)
     else:
-        upload = send(client, file, sha256, name)
+        upload = upload_file(client, file, sha256, name)
         job = finish_job(client, upload["job_id"], "Importing")
         if tool := job["tool"]:
             click.echo(f"Imported {tool}. To boot it: provd host boot-once HOST {tool}")
@@ -168,7 +168,7 @@ def import_image(
         )
 
 
-def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Json:
+def upload_file(client: Client, file: Path, sha256: str | None, name: str | None) -> Json:
     """Upload an image file in chunks, or its rest after an interruption, and return the finished upload."""
     length = file.stat().st_size
     wanted = {"name": file.name, "size": length, "sha256": sha256, "image_name": name}
@@ -178,7 +178,7 @@ def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Js
         None,
     )
     upload = upload or client.post("/api/images/uploads", wanted)
-    with file.open("rb") as source, shown("Uploading") as progress:
+    with file.open("rb") as source, progress_bar("Uploading") as progress:
         while not upload["complete"]:
             source.seek(upload["offset"])
             chunk = source.read(upload["largest_chunk"])
@@ -194,7 +194,7 @@ def finish_job(client: Client, job_id: int, title: str) -> Json:
 
     Raises `Failed` unless it succeeds.
     """
-    with shown(title) as progress:
+    with progress_bar(title) as progress:
         job: Json
         while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":
             progress.at(job["done"], job["total"])
@@ -248,7 +248,7 @@ def default(client: Client, name: str) -> None:
 
 
 @contextmanager
-def shown(title: str) -> Iterator[Progress]:
+def progress_bar(title: str) -> Iterator[Progress]:
     """Yield a `Progress`, and draw it as a bar if stderr is a terminal.
 
     Ctrl-C prints how to continue, and exits.

@@ -21,10 +21,10 @@ from provd.cli.output import (
     yes_option,
 )
 from provd.cli.provisioning.restore_preview import restore_option, untested_option
-from provd.cli.tree.grouped_help import CLUSTER_JOBS, ByJob
+from provd.cli.tree.grouped_help import CLUSTER_JOBS, SectionedGroup
 
 
-@click.group(cls=ByJob, jobs=CLUSTER_JOBS)
+@click.group(cls=SectionedGroup, jobs=CLUSTER_JOBS)
 def cluster() -> None:
     """Work on the whole Proxmox VE cluster."""
 

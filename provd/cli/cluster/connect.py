@@ -4,9 +4,9 @@ import sys
 
 import click
 
-from provd.cli.admin.self_backup import print_others, read_key, take_over
+from provd.cli.admin.self_backup import print_other_instances, read_key, restore_from_backup
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import PATH, ask_login, login_options, with_login
+from provd.cli.cluster.root_login import PATH, ask_login, login_options, retry_login
 from provd.cli.errors import Blocked, Unanswered
 from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
 
@@ -33,23 +33,23 @@ def connect(
     """
     login = ask_login(client, address, fingerprint, password, second_factor)
     try:
-        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
+        imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
     except Unanswered as exc:
         if not sys.stdin.isatty():
             raise
         if exc.field == "recovery_key":
             click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
-            take_over(client, {"recovery_key": read_key(None)}, login)
+            restore_from_backup(client, {"recovery_key": read_key(None)}, login)
             return
         click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
         name = click.prompt("Name of the cluster", "homelab", err=True)
-        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
+        imported = retry_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
     click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
     print_nodes(imported, output)
-    if not print_others(imported):
+    if not print_other_instances(imported):
         return
     if imported["other_copies"] and sys.stdin.isatty() and click.confirm("Recover it?", True, err=True):
-        take_over(client, {"recovery_key": read_key(None)}, {})
+        restore_from_backup(client, {"recovery_key": read_key(None)}, {})
         return
     click.echo(
         "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "

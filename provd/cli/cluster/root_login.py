@@ -66,7 +66,7 @@ def confirm_fingerprint(address: str, fingerprint: str, advice: str) -> None:
     click.confirm(f"{shown} Is it the same?", abort=True, err=True)
 
 
-def with_login(login: Json, send: Callable[[], Json]) -> Json:
+def retry_login(login: Json, send: Callable[[], Json]) -> Json:
     """Call `send`, whose request contains `login`, and return its response.
 
     On a terminal, it prompts after a wrong password or a missing second factor, updates `login`, and tries

@@ -4,7 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
-from provd.cli.monitoring.status import described, explain_unread, pending_words
+from provd.cli.monitoring.status import describe_rollout, explain_unknown_health, pending_words
 from provd.cli.output import age, output_option, print_checks, print_fields, print_json, print_table
 from provd.cli.words import styled_health
 
@@ -122,14 +122,14 @@ def _print_status(found: Json) -> None:
             "checked": age(found["checked_at"])
             + via
             + (f"; updates {age(updates_checked_at)}" if updates_checked_at else ""),
-            "rollout": found["rollout"] and described(found["rollout"]),
+            "rollout": found["rollout"] and describe_rollout(found["rollout"]),
         }
     )
     if nodes:
         click.echo()
         header = ("node", "health", "release", "guests", "updates", "settings saved")
         print_table(header, map(_row, nodes), none="")
-        explain_unread(nodes)
+        explain_unknown_health(nodes)
     explained = {problem["name"].lower() for problem in found["problems"]} & {"quorum", "qdevice", "support"}
     attention = [_as_check(alert) for alert in found["attention"] if alert["name"] not in explained]
     if checks := [*attention, *found["problems"]]:

@@ -73,7 +73,7 @@ def files(
         raise WrongUse("Give the PATH of a file or folder, such as /etc/hosts")
     api = f"/api/hosts/{client.host(host)['id']}/files"
     wanted = f"/{escaped(unescaped(path or ''))}"
-    source, against = (text and _named(client, api, text) for text in (source, against))
+    source, against = (text and _resolve_source(client, api, text) for text in (source, against))
     if diff:
         found, show = (
             client.get(f"{api}/changes", path=wanted, source=source, against=against),
@@ -104,7 +104,7 @@ def files(
         show(found)
 
 
-def _named(client: Client, api: str, text: str) -> str:
+def _resolve_source(client: Client, api: str, text: str) -> str:
     """Convert the value of `--from` or `--against` to the name of an archive or configuration backup.
 
     A number is the ID of a configuration backup. A day means the last one until its end, in local time, and

@@ -18,13 +18,13 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
-from provd.cli.tree.grouped_help import HOST_JOBS, ByJob
+from provd.cli.tree.grouped_help import HOST_JOBS, SectionedGroup
 from provd.cli.words import attention_word, kind_of, styled_health, styled_state
 from provd.domain.provisioning.products import Product
 from provd.domain.text.wording import size
 
 
-@click.group(cls=ByJob, jobs=HOST_JOBS)
+@click.group(cls=SectionedGroup, jobs=HOST_JOBS)
 def host() -> None:
     """Work on one host: a machine that is registered in provd.
 

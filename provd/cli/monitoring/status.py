@@ -49,13 +49,13 @@ def status(client: Client, output: str) -> None:
                 "network boot": POSTPONED if guide.get("postponed") else "",
                 "forecast": _risks(forecast) if (forecast := found.get("forecast")) else "",
                 "accepted": ", ".join(alert["id"] for alert in found.get("health", {}).get("accepted", ())),
-                "rollout": described(rollout) if (rollout := found.get("renewal")) else "",
+                "rollout": describe_rollout(rollout) if (rollout := found.get("renewal")) else "",
             }
         )
         if nodes:
             click.echo()
             print_table(("node", "health", "updates", "settings saved"), [*map(_node_row, nodes)], none="")
-            explain_unread(nodes)
+            explain_unknown_health(nodes)
         if found["operations"]:
             click.echo()
             rows = [
@@ -72,7 +72,7 @@ def status(client: Client, output: str) -> None:
         raise click.exceptions.Exit(Blocked.exit_code)
 
 
-def explain_unread(nodes: list[Json]) -> None:
+def explain_unknown_health(nodes: list[Json]) -> None:
     """Print a hint for online nodes whose health is unknown because their pools were never read.
 
     No alert explains this: they are new, or provd has no SSH key.
@@ -115,7 +115,7 @@ def first_steps(client: Client) -> Json:
     return {}
 
 
-def described(renewal: Json) -> str:
+def describe_rollout(renewal: Json) -> str:
     """Summarize a rollout, like `rebuild: pve1 done, pve2 running, pve3 waiting`, and why it is paused or
     waits.
     """

@@ -21,7 +21,7 @@ from provd.cli.output import (
 )
 from provd.cli.provisioning.restore_preview import untested_option
 from provd.cli.provisioning.system_disks import contents
-from provd.cli.provisioning.wipe import described
+from provd.cli.provisioning.wipe import describe_disk
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.provisioning.install_plan import RAIDS
@@ -65,7 +65,7 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
     rows = [
         (
             disk["key"],
-            described(disk),
+            describe_disk(disk),
             contents(disk),
             "yes" if disk["key"] in found["proposal"]["disks"] else "",
         )
@@ -166,7 +166,7 @@ def install(
     if not filesystem and found["proposal"]["reason"] and system != found["proposal"]["system"]:
         click.echo(_proposed_command(found), err=True)
     what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
-    erased = "; ".join(f"{described(disk)}: {contents(disk)}" for disk in disks)
+    erased = "; ".join(f"{describe_disk(disk)}: {contents(disk)}" for disk in disks)
     confirm(f"This installs {what}. The machine is {found['machine']}. It erases {erased}. Continue?", yes)
     started = client.post(f"/api/hosts/{host_id}/install", request)
     finish(client, started, waits, output)
@@ -185,7 +185,7 @@ def _choose_disks(inspection: Json, keys: tuple[str, ...]) -> list[Json]:
     by_key = {disk["key"]: disk for disk in inspection["disks"]}
     chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
     if not chosen or any(key not in by_key for key in chosen):
-        listed = "; ".join(f"{key}: {described(disk)}, {contents(disk)}" for key, disk in by_key.items())
+        listed = "; ".join(f"{key}: {describe_disk(disk)}, {contents(disk)}" for key, disk in by_key.items())
         typo = "".join(f"No disk has the key {key}. " for key in chosen if key not in by_key)
         has = listed or "no disk"
         raise WrongUse(f"{typo}Select the disk to erase with --disk KEY. The machine has: {has}")

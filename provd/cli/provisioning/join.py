@@ -3,7 +3,7 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import with_login
+from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import print_findings, verbose_option
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
@@ -55,7 +55,7 @@ def join(
         raise WrongUse("Give --address, --gateway and --dns together")
     body: Json = {name: value for name, value in (*options.items(), ("address", address)) if value}
     body["onto"] = ask_manual_login(client, onto, fingerprint, password)
-    report = with_login(body["onto"], lambda: client.post(PATH, body, dry_run="true"))
+    report = retry_login(body["onto"], lambda: client.post(PATH, body, dry_run="true"))
     if dry_run and output == "json":
         print_json(report)
     if report["verdict"] == "blocked" and not (force and report["overridable"]):

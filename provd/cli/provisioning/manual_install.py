@@ -11,11 +11,11 @@ from provd.cli.errors import WrongUse
 from provd.cli.output import (
     WIDEST,
     complete_host,
-    folded,
     output_option,
     print_fields,
     print_json,
     print_table,
+    wrapped_text,
 )
 
 fingerprint_option = click.option(
@@ -53,7 +53,7 @@ def print_sheet(found: Json) -> None:
     def items(*texts: str) -> None:
         """Print each text that is not empty as a wrapped list item."""
         for text in filter(None, texts):
-            click.echo(f"- {folded(text, width, '  ')}")
+            click.echo(f"- {wrapped_text(text, width, '  ')}")
 
     click.secho(f"To install {found['hostname'] or 'a new node'} from a USB stick:", bold=True)
     items(*found["warnings"])

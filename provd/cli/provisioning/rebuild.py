@@ -22,8 +22,8 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
-from provd.cli.provisioning.restore_preview import print_forecast, restore_option, untested_option
-from provd.cli.provisioning.wipe import given_up
+from provd.cli.provisioning.restore_preview import print_restore_preview, restore_option, untested_option
+from provd.cli.provisioning.wipe import discarded_guests_clause
 
 back_up_option = click.option(
     "--back-up-guests",
@@ -122,7 +122,8 @@ def rebuild(
     print_findings([report], verbose)
     print_summary({"Rebuild": [what_happens(report)], **losses([report])})
     confirm(
-        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}{given_up(report)}. Continue?", yes
+        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}{discarded_guests_clause(report)}. Continue?",
+        yes,
     )
     if report.get("serials"):
         body["disks"] = report["serials"]
@@ -166,7 +167,7 @@ def preflight(client: Client, /, host: str, output: str, **options: Any) -> None
         print_json(report)
     else:
         print_checks(report["checks"])
-        print_forecast(report)
+        print_restore_preview(report)
         if report["disks"]:
             click.echo(f"A rebuild erases: {', '.join(report['disks'])}")
         click.echo(report["message"])

@@ -6,7 +6,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Failed
 from provd.cli.operations import finish
 from provd.cli.output import confirm, host_argument, output_option, password_option, wait_option, yes_option
-from provd.cli.provisioning.wipe import described
+from provd.cli.provisioning.wipe import describe_disk
 
 
 @click.command()
@@ -38,7 +38,7 @@ def remove(
     checked = _check_removal(client, found, cluster, wipe, password)
     where = "provd, the cluster and the inventory" if cluster == "remove" else "provd"
     known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
-    disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
+    disks = ", ".join(map(describe_disk, known)) or "the disks that you select when it has reported them"
     erasure = f", and erase {disks}" if wipe else ""
     lost = ", ".join(checked["lost_guests"])
     for sentence in (*checked["forgets"], *([f"These guests cannot migrate: {lost}."] if lost else [])):

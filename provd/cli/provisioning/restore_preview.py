@@ -30,7 +30,7 @@ _LISTS = (
 )
 
 
-def print_forecast(report: Mapping[str, Any], *, err: bool = False) -> None:
+def print_restore_preview(report: Mapping[str, Any], *, err: bool = False) -> None:
     """Print a report's restore preview, if it has one: what comes back, changes, is archived and is lost."""
     if not report.get("forecast"):
         return

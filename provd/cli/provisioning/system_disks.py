@@ -6,7 +6,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
 from provd.cli.operations import find
 from provd.cli.output import output_option, print_json, print_table, yes_option
-from provd.cli.provisioning.wipe import ask, described
+from provd.cli.provisioning.wipe import confirm_disk_erasure, describe_disk
 from provd.domain.text.wording import capitalized
 
 
@@ -50,7 +50,7 @@ def disks(
             click.echo(f"The new system may not boot beside {', '.join(keep)}. {view['question']}.", err=True)
         elif not erase_too and view.get("in_the_way") and set(keys) == set(view["planned"]):
             raise WrongUse(f"{view['question']}. Answer with --erase-too KEY or --keep KEY")
-        ask(found["hostname"], [by_key[key] for key in (*keys, *erase_too)], yes, also)
+        confirm_disk_erasure(found["hostname"], [by_key[key] for key in (*keys, *erase_too)], yes, also)
         needs_restart = view["needs_restart"]
         body = {"hostname": found["hostname"], "disks": list(keys)}
         if erase_too or keep:  # An older daemon refuses the fields.
@@ -67,7 +67,7 @@ def disks(
     rows = [
         (
             disk["key"],
-            described(disk),
+            describe_disk(disk),
             contents(disk),
             "yes" if disk["selected"] else marks.get(disk["key"], "no"),
         )

@@ -55,9 +55,9 @@ def wipe(
     name, body = found["hostname"], {"hostname": found["hostname"]}
     if found["attention"] == "disks":
         path = f"/api/operations/{found['operation_id']}"
-        if not (chosen := choose(client.get(f"{path}/certificate")["disks"], disks)):
+        if not (chosen := choose_disks(client.get(f"{path}/certificate")["disks"], disks)):
             raise WrongUse("All disks are kept. To erase one, select it with --disk")
-        ask(name, chosen, yes)
+        confirm_disk_erasure(name, chosen, yes)
         client.post(f"{path}/disks", {**body, "disks": [disk["key"] for disk in chosen]})
         finish(client, client.get(path), waits, output)
         return
@@ -67,15 +67,15 @@ def wipe(
         advice = " To erase it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
-    chosen = choose(report["disks"], disks)
-    ask(name, chosen, yes, given_up(report))
+    chosen = choose_disks(report["disks"], disks)
+    confirm_disk_erasure(name, chosen, yes, discarded_guests_clause(report))
     request = {**body, "force": force, "cluster_password": password}
     if chosen:
         request["disks"] = [disk["key"] for disk in chosen]
     finish(client, client.post(path, request), waits, output)
 
 
-def choose(known: list[Json], names: tuple[str, ...]) -> list[Json]:
+def choose_disks(known: list[Json], names: tuple[str, ...]) -> list[Json]:
     """Return the disks to erase: those that `names` gives by key, serial number or device.
 
     Without `names`, these are all but USB drives and disks that were left out before. Raises `WrongUse` if a
@@ -95,13 +95,15 @@ def choose(known: list[Json], names: tuple[str, ...]) -> list[Json]:
     return [disk for disk in present if disk in [by_name[name] for name in names]]
 
 
-def ask(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
+def confirm_disk_erasure(hostname: str, disks: list[Json], yes: bool, also: str = "") -> None:
     """Ask to confirm that these disks of a host are erased. `also` is added to the end of the sentence."""
-    named = ", ".join(described(disk) for disk in disks) or "those that you select when it has reported them"
+    named = (
+        ", ".join(describe_disk(disk) for disk in disks) or "those that you select when it has reported them"
+    )
     confirm(f"This erases disks of {hostname}: {named}{also}. Continue?", yes)
 
 
-def given_up(report: Json) -> str:
+def discarded_guests_clause(report: Json) -> str:
     """Return the end of a sentence that names the guests that are lost if the blockers are overridden.
 
     It is empty if there are none.
@@ -112,7 +114,7 @@ def given_up(report: Json) -> str:
     return f", and gives up its guests {', '.join(report.get('guests', ()))}".rstrip() if is_blocked else ""
 
 
-def described(disk: Json) -> str:
+def describe_disk(disk: Json) -> str:
     """Return a disk's device name, followed by its model, serial number, size and `USB`, as far as they
     apply.
     """
@@ -166,7 +168,7 @@ def certificate(client: Client, operation: str, output: str) -> None:
     )
     rows = [
         (
-            described(disk),
+            describe_disk(disk),
             disk["state"],
             disk["method"],
             "; ".join(filter(None, [disk["verification"], disk["detail"]])),

@@ -15,11 +15,11 @@ from provd.cli.output import (
     WIDEST,
     age,
     complete_host,
-    folded,
     minute,
     output_option,
     print_json,
     print_table,
+    wrapped_text,
 )
 from provd.domain.recovery.forecast import words
 from provd.domain.recovery.forecast.result import Failure, GuestForecast, NodeForecast, Scenario
@@ -194,4 +194,6 @@ def _symbol(severity: str | None) -> str:
 def _print_wrapped(start: str, text: str) -> None:
     """Print `text` after the prefix `start`, wrapped to the terminal with a hanging indent."""
     indent = len(click.unstyle(start))
-    click.echo(start + folded(text, min(shutil.get_terminal_size().columns, WIDEST) - indent, " " * indent))
+    click.echo(
+        start + wrapped_text(text, min(shutil.get_terminal_size().columns, WIDEST) - indent, " " * indent)
+    )

@@ -8,8 +8,8 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
-from provd.cli.recovery.rescue import by_guest
-from provd.domain.recovery.forecast.words import ask_forecast
+from provd.cli.recovery.rescue import parse_guest_values
+from provd.domain.recovery.forecast.words import forecast_hint
 
 _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore-guest"}
 
@@ -31,7 +31,7 @@ _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore
     "backups",
     multiple=True,
     metavar="VMID=VOLUME",
-    callback=by_guest,
+    callback=parse_guest_values,
     help="Restore it from this backup.",
 )
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
@@ -136,7 +136,7 @@ def _print_list(listed: Json, hostname: str, output: str) -> None:
             confirmation = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
             click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{confirmation}")
     if listed["busy"] or not listed["guests"]:
-        hint = "" if listed["offline"] else f" {ask_forecast(hostname)}"
+        hint = "" if listed["offline"] else f" {forecast_hint(hostname)}"
         click.echo(listed["busy"] or f"No guest of {hostname} needs attention.{hint}", err=True)
     elif listed["offline"]:
         click.echo(f"To run them on the other nodes: provd host rescue {hostname}", err=True)

@@ -5,7 +5,7 @@ import sys
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.cluster.root_login import with_login
+from provd.cli.cluster.root_login import retry_login
 from provd.cli.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.operations import finish
@@ -132,14 +132,14 @@ def replace(
         body["cluster_password"] = password
     else:
         body["onto"] = ask_manual_login(client, onto, fingerprint, password, host)
-    report = with_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
+    report = retry_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
     if dry_run and output != "json" and onto is None:
         for check in report["checks"]:
             if (check["name"], check["result"]) == ("old system", "blocked") and not report["needs_word"]:
                 click.secho(f"{check['message']}\n", bold=True)  # Following the sheet erases its disk.
         print_sheet(client.get(f"{place}/installer-sheet", snapshot=body.get("snapshot")))
         click.secho("\nThe plan, with the checks for a network boot:", bold=True)
-    if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask(report, body)):
+    if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask_confirmations(report, body)):
         body |= answers
         report = client.post(path, body, dry_run="true")
     is_blocked = report["verdict"] == "blocked" and not (force and report["overridable"])
@@ -175,7 +175,7 @@ def replace(
     finish(client, client.post(path, body), waits, output)
 
 
-def _ask(report: Json, body: Json) -> Json:
+def _ask_confirmations(report: Json, body: Json) -> Json:
     """Ask for the confirmations that block a replacement, and return the request fields of those given.
 
     They are that the old system is off, that all nodes are off, and to lower the expected votes. `--yes` does

@@ -14,12 +14,12 @@ from provd.cli.operations import finish
 from provd.cli.output import (
     WIDEST,
     confirm,
-    folded,
     host_argument,
     minute,
     output_option,
     print_json,
     wait_option,
+    wrapped_text,
     yes_option,
 )
 from provd.cli.words import guest_label
@@ -28,7 +28,9 @@ from provd.domain.text.wording import counted
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
 
-def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str, ...]) -> dict[int, str]:
+def parse_guest_values(
+    _context: click.Context, option: click.Parameter, pairs: tuple[str, ...]
+) -> dict[int, str]:
     """Parse repeated `VMID=VALUE` options into values by guest ID. Each guest may occur once."""
     values = {
         int(match[1]): match[2] for pair in pairs if (match := re.fullmatch(r"([0-9]{1,9})=(.+)", pair))
@@ -46,7 +48,7 @@ def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str,
     "targets",
     multiple=True,
     metavar="VMID=NODE",
-    callback=by_guest,
+    callback=parse_guest_values,
     help="The node that takes this guest. Default: provd chooses.",
 )
 @click.option(
@@ -54,7 +56,7 @@ def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str,
     "backups",
     multiple=True,
     metavar="VMID=VOLUME",
-    callback=by_guest,
+    callback=parse_guest_values,
     help="Restore this backup. --verbose lists them. Default: the guest's best source.",
 )
 @click.option(
@@ -189,7 +191,7 @@ def _print_guests(plan: Json, verbose: bool, *, err: bool) -> None:
         summary = click.style(guest["summary"], fg=_COLOURS.get(guest["verdict"]))
         click.echo(f"{click.style(guest_label(guest), bold=True)}: {summary}", err=err)
         for line in filter(None, _details(guest, verbose)):
-            click.echo(f"  {folded(line, width, '  ')}", err=err)
+            click.echo(f"  {wrapped_text(line, width, '  ')}", err=err)
 
 
 def _details(guest: Json, verbose: bool) -> Iterator[str]:

@@ -3,7 +3,7 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.output import folded, minute, output_option, print_json
+from provd.cli.output import minute, output_option, print_json, wrapped_text
 
 WIDTH = 80
 """The line width, which suits paper and does not depend on the terminal."""
@@ -64,4 +64,4 @@ def _print_node(node: Json) -> None:
 
 def _print_wrapped(start: str, text: str) -> None:
     """Print `text` after the prefix `start`, wrapped to `WIDTH` with a hanging indent."""
-    click.echo(start + folded(text, WIDTH - len(start), " " * len(start)))
+    click.echo(start + wrapped_text(text, WIDTH - len(start), " " * len(start)))

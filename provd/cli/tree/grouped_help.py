@@ -15,7 +15,7 @@ class Job(NamedTuple):
     """What each command does. `host list, show` stands for `host list` and `host show`."""
 
 
-MAP = (
+ROOT_SECTIONS = (
     Job(
         "Look",
         "provd cluster status",
@@ -132,12 +132,14 @@ def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mappin
             formatter.write_dl([(name.ljust(width), line) for name, line in lines.items()])
 
 
-class Map(click.Group):
-    """The top-level group, whose help lists the commands by task from `MAP`, without importing any."""
+class RootGroup(click.Group):
+    """The top-level group, whose help lists the commands by task from `ROOT_SECTIONS`, without importing any."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the sections of `MAP` in place of click's alphabetical list of commands."""
-        write_sections(formatter, {f"{job.title}, for example: {job.example}": job.lines for job in MAP})
+        """Write the sections of `ROOT_SECTIONS` in place of click's alphabetical list of commands."""
+        write_sections(
+            formatter, {f"{job.title}, for example: {job.example}": job.lines for job in ROOT_SECTIONS}
+        )
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
@@ -153,7 +155,7 @@ class Map(click.Group):
         return super().resolve_command(ctx, args)
 
 
-class ByJob(click.Group):
+class SectionedGroup(click.Group):
     """A group whose help lists its commands in sections. `jobs` has the command names by section title."""
 
     def __init__(self, *arguments: Any, jobs: Mapping[str, Sequence[str]], **options: Any) -> None:

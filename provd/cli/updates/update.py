@@ -60,7 +60,7 @@ def update_host(
 
     If they need a restart, its guests migrate to other nodes, and back afterwards.
     """
-    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
+    request = {**_guest_fields(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
     if started := _start_host(client, "update", host, request, dry_run, verbose, yes, output):
         finish(client, started, waits, output)
 
@@ -92,12 +92,14 @@ def restart_host(
 
     Its guests migrate to other nodes, and back afterwards.
     """
-    request = _guests(restart_guests, shut_down_guests) | ({"unpin_kernel": True} if unpin_kernel else {})
+    request = _guest_fields(restart_guests, shut_down_guests) | (
+        {"unpin_kernel": True} if unpin_kernel else {}
+    )
     if started := _start_host(client, "restart", host, request, dry_run, verbose, yes, output):
         finish(client, started, waits, output)
 
 
-def _guests(restart_guests: bool, shut_down_guests: bool) -> Json:
+def _guest_fields(restart_guests: bool, shut_down_guests: bool) -> Json:
     """Return the request fields that allow guests to be restarted or shut down.
 
     The second is only sent if it is true, because an older daemon refuses it.
@@ -151,7 +153,11 @@ def update_cluster(
 
     With HOSTS, only on those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
-    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart, "window": window}
+    request = {
+        **_guest_fields(restart_guests, shut_down_guests),
+        "restart_hosts": not no_restart,
+        "window": window,
+    }
     _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output)
 
 
@@ -180,7 +186,7 @@ def restart_cluster(
 
     With HOSTS, only those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
-    request = {**_guests(restart_guests, shut_down_guests), "window": window}
+    request = {**_guest_fields(restart_guests, shut_down_guests), "window": window}
     _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output)
 
 

@@ -13,7 +13,7 @@ from provd.domain.lifecycle import ANSWERED
 from provd.host_os.ceph import osds as ceph
 from provd.host_os.ceph.health import until_healthy
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.profile.apply import HostProfiles, take_steps
+from provd.host_os.profile.apply import HostProfiles, run_profile_steps
 from provd.host_os.profile.steps import ceph_step
 from provd.operations.context import Context
 from provd.operations.step import Step, Undo
@@ -114,7 +114,7 @@ async def _start(context: Context) -> str:
                 WAIT_FOR_CEPH.name, "Ceph has not confirmed that it is healthy again."
             )
         step = ceph_step(context.services[HostProfiles].of(context.host), services)
-        result = await take_steps(context, context.run, [step])
+        result = await run_profile_steps(context, context.run, [step])
     await context.resolve(END_NOOUT.name)
     return result
 

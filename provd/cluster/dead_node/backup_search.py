@@ -16,7 +16,7 @@ from provd.domain.guests.recovery_options import (
     Backup,
     GuestCondition,
     Place,
-    restoration,
+    split_volumes,
 )
 from provd.proxmox.read import backups
 from provd.proxmox.read.guests import StoredGuest
@@ -130,7 +130,7 @@ async def with_backup(
     """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
     listing, unsearched = await list_backups(guest_query, guest, wanted.partition(":")[0])
     search = _Search(guest_query, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
-    kept = restoration(found, elsewhere=guest_query.is_rescue).kept
+    kept = split_volumes(found, elsewhere=guest_query.is_rescue).kept
     needed = {volume.key for volume in found.volumes if volume.key not in kept and not volume.is_path}
     best, behind = await _best(search, needed)
     passed_over = dict(search.unfit)

@@ -6,7 +6,7 @@ from attrs import evolve
 
 from provd.cluster.dead_node.query import GuestQuery
 from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate, usable
-from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, restoration
+from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, split_volumes
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import Probe, each
 from provd.proxmox.read.resources import read_room
@@ -40,7 +40,7 @@ async def missing_at_home(
     """Return the room that a restore on the guest's own node lacks."""
     if guest_query.is_rescue or found.backup is None:
         return None
-    restored = restoration(found).restored
+    restored = split_volumes(found).restored
     storages = {disk.key: disk.storage for disk in guest.disks if disk.key in restored}
     fitting = RestoreCandidate(
         guest=guest, backup=found.backup, storages=storages, node=guest.node, defined=guest_query.storages

@@ -4,7 +4,7 @@ from provd.cluster.dead_node.power_check import SignsOfLife
 from provd.domain.baremetal.power import PowerState
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Node
-from provd.domain.recovery.forecast.words import ask_forecast
+from provd.domain.recovery.forecast.words import forecast_hint
 
 OLD_SYSTEM = "old system"
 
@@ -16,7 +16,7 @@ def is_dead(
     if member is not None and member.online:
         advice = (
             f"For a new disk, press “Move to new hardware…” or run `provd host move {name.lower()}`. "
-            f"Rebuild it instead to install it on the same disk. {ask_forecast(name)}"
+            f"Rebuild it instead to install it on the same disk. {forecast_hint(name)}"
         )
         return impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice=advice)
     if life.answers:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 
-from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.cluster.join.match_versions import MATCH_VERSIONS, read_installed, record_lags
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed
@@ -48,7 +48,7 @@ def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
     if context.has_unfinished(MATCH_VERSIONS.name):
         return False
     store, host_id = context.store, context.host_id
-    installed = store.read(lambda db: steps.last_planned(db, host_id, *BEGIN_A_SYSTEM))
+    installed = store.read(lambda db: steps.last_planned(db, host_id, *NEW_SYSTEM_STEPS))
     return store.read(lambda db: stored_lags.accepted(db, host_id, installed)).issuperset(behind)
 
 

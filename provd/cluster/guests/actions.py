@@ -31,7 +31,7 @@ from provd.domain.guests.recovery_options import (
     Replica,
     better_replica,
     in_older_backups,
-    restoration,
+    split_volumes,
 )
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.context import Context
@@ -172,7 +172,7 @@ class GuestActions:
             return False
         is_chosen = (
             guest.node == self.order.target
-            or guest.is_in_hands_of_ha
+            or guest.is_managed_by_ha
             or self.order.action is GuestAction.RESTORE  # An earlier rescue had another target.
         )
         return is_chosen and config.without(self.order.without) == config
@@ -204,7 +204,7 @@ class GuestActions:
                 f"provd does not restore it. {look.found.message}{scope if self.order.backup else ''}"
             )
         require_planned_age(self.context, guest.vmid, backup)
-        parts = restoration(guest)
+        parts = split_volumes(guest)
         await ha.disable(self.context, self._service(look))
         await self._pause_replication(look)
         await self._set_came_without(parts.lacking)
@@ -218,7 +218,7 @@ class GuestActions:
 
     async def _restore_on_target(self, look: GuestObservation) -> GuestObservation:
         context, order, guest = self.context, self.order, look.found.guest
-        parts = restoration(guest, elsewhere=True)
+        parts = split_volumes(guest, elsewhere=True)
         if (replica := better_replica(guest, order.without)) is not None:
             raise ClusterFailed(
                 f"provd has found no usable backup that is newer than its replica on {replica.node}. "
@@ -380,7 +380,7 @@ class GuestActions:
         if (service := look.view.service(guest.vmid)) is not None and service.state == ha.FROZEN:
             command = f"ha-manager set {service.sid} --state ignored"
             raise ClusterFailed(f"HA keeps it for {guest.node}. Run `{command}`, and try again")
-        if guest.is_in_hands_of_ha:
+        if guest.is_managed_by_ha:
             raise ClusterFailed(f"HA is about to recover it (state: {guest.ha_state}). Wait three minutes")
 
     async def _require_needs(self, guest: StoredGuest, node: str, without: Collection[str] = ()) -> None:

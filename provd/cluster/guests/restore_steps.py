@@ -53,7 +53,9 @@ def given_up(context: Context) -> frozenset[int]:
     """A retry or a repair takes them from the rebuild."""
 
     def read(db: Db) -> frozenset[int]:
-        rebuild = steps.last_planned(db, context.host_id, *boot_steps.BEGIN_A_SYSTEM) or context.operation.id
+        rebuild = (
+            steps.last_planned(db, context.host_id, *boot_steps.NEW_SYSTEM_STEPS) or context.operation.id
+        )
         return safeguards.of(db, rebuild).given_up
 
     return context.store.read(read)

@@ -37,7 +37,7 @@ async def why_silent(run: Run, server: Server) -> str:
                 if server.role is Role.STORAGE and server.address:
                     await run(shell(_ANSWERS, "stale", server.address, f"/mnt/pve/{server.storage}"))
                 await read_volumes(run, server.storage)
-            elif server.can_be_asked:
+            elif server.can_be_probed:
                 await output_of(run, shell(_ANSWERS, server.role, server.address, server.path))
     except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
         return str(exc) or "no response"

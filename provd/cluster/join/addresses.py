@@ -9,7 +9,7 @@ from contextlib import suppress
 from ipaddress import ip_interface
 
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.cluster.links import link_names, literal
+from provd.domain.cluster.links import ip_or_none, link_names
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.provisioning.network import IPInterface
@@ -59,7 +59,7 @@ async def resolve_names(
         return {}
     done = await admin.run_in_any_shell(shell(_RESOLVE, *names), avoid=hostname, password=password)
     answers = dict(word.partition("=")[::2] for word in done.stdout.split())
-    found = {name: address for name in names if (address := literal(answers.get(name, "")))}
+    found = {name: address for name in names if (address := ip_or_none(answers.get(name, "")))}
     if missing := [name for name in names if name not in found]:
         raise ClusterFailed(f"a node cannot resolve {', '.join(missing)} from corosync.conf")
     return found

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import frozen
 
-from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.cluster.last_node.revival import revival_of
 from provd.cluster.membership_lock import MembershipLock
 from provd.domain.activity import Event, Level
@@ -166,7 +166,7 @@ async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
 
 def _missed(context: Context, db: Db) -> Versions:
     """What the only node had before its replacement. Its saved settings may be of the new system by now."""
-    return stored_lags.wanted(db, context.host_id, steps.last_planned(db, context.host_id, *BEGIN_A_SYSTEM))
+    return stored_lags.wanted(db, context.host_id, steps.last_planned(db, context.host_id, *NEW_SYSTEM_STEPS))
 
 
 async def read_installed(context: Context) -> Installed:
@@ -190,7 +190,7 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
     if listed.exit_status != 0 and not plan.is_refused:  # Without a ceiling, it could overtake the cluster.
         return False, [f"apt-cache could not list the available versions: {listed.last_lines}."]
     offers = version_cap.parse_offers(listed.stdout)
-    if pins := version_cap.ceiling(wanted, offers, own.sources):
+    if pins := version_cap.cap_preferences(wanted, offers, own.sources):
         if (done := await _run(context, version_cap.write_command(), pins.encode())).exit_status != 0:
             raise ClusterFailed(done.last_lines)
         plan = min(await _plan(context, own, wanted, limited=True), plan, key=lambda it: it.drawbacks)
@@ -255,7 +255,7 @@ async def _keep_drivers(context: Context, found: Updates) -> None:
     """DKMS skips a kernel without headers, and one of its drivers may carry the management network."""
     try:
         with trio.fail_after(INSTALL_SECONDS):
-            missing = await drivers.build_or_stay(context.run, found.kernel)
+            missing = await drivers.build_or_pin(context.run, found.kernel)
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or "it took too long"
         cause = f"provd could not give kernel {found.next_kernel} the DKMS drivers: {why}"

@@ -4,8 +4,8 @@ from collections.abc import Collection, Mapping, Sequence
 
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.cluster.config_backup import Membership
-from provd.domain.cluster.links import HostAddress, assign, corosync_links, literal
-from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
+from provd.domain.cluster.links import HostAddress, assign, corosync_links, ip_or_none
+from provd.domain.cluster.quorum import Quorum, quorum_during_join
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
 
@@ -32,7 +32,7 @@ def obstacle(
         )
     changing = ", ".join(sorted(away))
     rest = cluster.with_back(away).without_node(hostname)
-    match quorum_with_newcomer(cluster, hostname, away, off, votes=votes, keep_entry=False):
+    match quorum_during_join(cluster, hostname, away, off, votes=votes, keep_entry=False):
         case Quorum.KEPT | Quorum.BRIEFLY_LOST:
             return None
         case Quorum.NONE if entry is not None:
@@ -70,7 +70,7 @@ def membership_problem(cluster: Cluster, hostname: str, address: IPAddress) -> s
 
 def has_address(node: Node, address: IPAddress) -> bool:
     """Whether its API or a corosync link can have it. True also for a name, which only members resolve."""
-    links = [literal(text) for text in node.links.values()]
+    links = [ip_or_none(text) for text in node.links.values()]
     return not links or None in links or address in (node.address, *links)
 
 
@@ -90,7 +90,7 @@ def fit_links(
     for node in rest.nodes:
         for number, address in links.items():
             text = node.links.get(number, "")
-            if address in (literal(text), names.get(text)):
+            if address in (ip_or_none(text), names.get(text)):
                 raise JoinFailed(
                     f"the cluster lists {address} as the address of {node.name}: give {hostname} another "
                     f"address, or run `pvecm delnode {node.name}` on a node if {node.name} is gone for good"

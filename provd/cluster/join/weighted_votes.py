@@ -9,7 +9,7 @@ from provd.domain.hosts import HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import listed
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import take_steps
+from provd.host_os.profile.apply import run_profile_steps
 from provd.host_os.scripts import Run
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -64,7 +64,7 @@ async def _restore(context: Context) -> str:
     async with AsyncExitStack() as stack:
         if context.operation.kind is Kind.REPAIR:
             stack.push_async_callback(lock.release, context.operation)
-        return await take_steps(context, context.run, [step])
+        return await run_profile_steps(context, context.run, [step])
 
 
 RESTORE_VOTES = Step(

@@ -6,9 +6,9 @@ from provd.domain.activity import Event
 from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import ProfileFailed, SshFailed, StoreError, StoreUnavailable
 from provd.domain.text import wording
-from provd.host_os.config_backup.archives import outgrown
+from provd.host_os.config_backup.archives import does_not_fit_error
 from provd.host_os.config_backup.read_node import SystemReader
-from provd.host_os.config_backup.unpackaged_files import apart_from_trees
+from provd.host_os.config_backup.unpackaged_files import separately_listed_paths
 from provd.host_os.restore.coverage import to_archive
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -46,10 +46,10 @@ async def _take(context: Context) -> Archive | None:
     plan = old_system.plan(context.host, await old_system.open(own), own.facts.restore, room)
     wanted = await trio.to_thread.run_sync(to_archive, plan)
     if (announced := context.safeguards.unarchived) is not None and wanted.unarchived - announced:
-        raise outgrown(wanted.unarchived - announced, room)
+        raise does_not_fit_error(wanted.unarchived - announced, room)
     if not (wanted.promised or wanted.usual):
         return None
-    apart = await trio.to_thread.run_sync(apart_from_trees, plan.old)
+    apart = await trio.to_thread.run_sync(separately_listed_paths, plan.old)
     async with context.services.admin.open_node(context.node) as session:
         return await old_system.archives.take(
             session, context.host, context.operation, wanted, room, context.report, apart

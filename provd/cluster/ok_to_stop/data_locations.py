@@ -21,7 +21,7 @@ from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.recognition import differ
-from provd.domain.guests.infrastructure_guests import Role, Servers, Service, literal
+from provd.domain.guests.infrastructure_guests import Role, Servers, Service, canonical_ip
 from provd.proxmox.read.guest_config import GuestConfig, Volume, holds_data
 from provd.proxmox.read.services import of_storages
 
@@ -103,7 +103,7 @@ class Places:
     def server_questions(self) -> list[str]:
         """The names and exports that the node itself is asked for."""
         served = [one for one in self.storages.values() if one.server]
-        names = {f"host:{one.server}" for one in served if not literal(one.server)}
+        names = {f"host:{one.server}" for one in served if not canonical_ip(one.server)}
         if self.stop_request.sit_out is not None and self.stop_request.backed_up_guests is None:
             names |= {one.path_of(backups_in(one.id)) for one in self.backup_storages if one.is_directory}
         return sorted((names | {one.export for one in served}) - {""})

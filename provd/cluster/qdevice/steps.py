@@ -6,7 +6,7 @@ from functools import partial
 from provd.cluster.qdevice import connect
 from provd.domain.errors import ClusterFailed, ProfileFailed
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import take_steps
+from provd.host_os.profile.apply import run_profile_steps
 from provd.operations.context import Context
 from provd.operations.step import Step
 
@@ -36,7 +36,7 @@ async def _connect(context: Context) -> str:
         advice="Check `pvecm status` and `journalctl -u corosync-qdevice` on the host",
         seconds=900,
     )
-    return await take_steps(context, context.run, [step])
+    return await run_profile_steps(context, context.run, [step])
 
 
 CONNECT_QDEVICE = Step(

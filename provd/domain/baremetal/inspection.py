@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.baremetal.identity import Identity
-from provd.domain.disks.names import is_card
+from provd.domain.disks.names import is_emmc_or_sd
 from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import CLOCK_TOLERANCE, StaticAddress
 
@@ -49,7 +49,9 @@ class Inspection:
 
         No eMMC or SD cards.
         """
-        blank = (disk for disk in self.disks if disk.blank and not disk.usb and not is_card(disk.device))
+        blank = (
+            disk for disk in self.disks if disk.blank and not disk.usb and not is_emmc_or_sd(disk.device)
+        )
         return sorted(blank, key=lambda disk: (disk.rotational, disk.size))
 
     def matching(self, count: int) -> Sequence[Disk]:
@@ -74,7 +76,7 @@ class Inspection:
         The latter can have data. Empty: an operator has to choose.
         """
         internal = [disk for disk in self.disks if not disk.usb]
-        has_no_choice = len(internal) == count and not any(is_card(disk.device) for disk in internal)
+        has_no_choice = len(internal) == count and not any(is_emmc_or_sd(disk.device) for disk in internal)
         return self.proposal(count) or (internal if has_no_choice else ())
 
 

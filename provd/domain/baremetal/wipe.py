@@ -28,7 +28,7 @@ class DiskState(StrEnum):
 
 CHOSEN = frozenset(DiskState) - {DiskState.UNDECIDED, DiskState.KEPT}
 """The states of the disks that were selected for erasure."""
-OVER = frozenset({DiskState.KEPT, DiskState.ERASED, DiskState.FAILED, DiskState.MISSING})
+FINAL_STATES = frozenset({DiskState.KEPT, DiskState.ERASED, DiskState.FAILED, DiskState.MISSING})
 
 
 OVERWRITE = "overwrite"
@@ -87,7 +87,7 @@ class WipedDisk:
 
         `text` is why it failed, or the method and perhaps a doubt.
         """
-        if self.state in OVER or (self.state, self.percent) == (state, percent):
+        if self.state in FINAL_STATES or (self.state, self.percent) == (state, percent):
             return self
         method, _, doubt = text.partition(": ")
         return evolve(
@@ -97,7 +97,7 @@ class WipedDisk:
             method=self.method if state in (DiskState.WAITING, DiskState.FAILED) else method,
             detail=text if state is DiskState.FAILED else doubt,
             started_at=self.started_at or (at if state is not DiskState.WAITING else None),
-            ended_at=at if state in OVER else None,
+            ended_at=at if state in FINAL_STATES else None,
         )
 
 
@@ -143,7 +143,7 @@ class Wipe:
     @property
     def is_over(self) -> bool:
         """Whether the erasure was ordered, and each disk is erased, kept, failed or missing."""
-        return self.ordered_at is not None and all(disk.state in OVER for disk in self.disks)
+        return self.ordered_at is not None and all(disk.state in FINAL_STATES for disk in self.disks)
 
     def met(self, machine: Identity, boot: str, found: Sequence[WipedDisk]) -> "Wipe":
         """Return the wipe after the machine has reported its disks, keeping the operator's decisions.
@@ -198,7 +198,7 @@ def without_shared_names(disks: Sequence[WipedDisk]) -> list[WipedDisk]:
     return [evolve(disk, names=tuple(name for name in disk.names if times[name] == 1)) for disk in disks]
 
 
-def named(disks: Sequence[WipedDisk], boot: str) -> list[WipedDisk]:
+def with_unique_names(disks: Sequence[WipedDisk], boot: str) -> list[WipedDisk]:
     """Return the disks with unique names.
 
     One without its own serial number gets a name for this boot only.

@@ -115,7 +115,7 @@ class Cluster:
         )
         return evolve(self, nodes=nodes, quorate=self.quorate and self.spare_votes(names) >= 0)
 
-    def survives_newcomer(self, votes: int = 1, away: Collection[str] = ()) -> bool:
+    def keeps_quorum_during_join(self, votes: int = 1, away: Collection[str] = ()) -> bool:
         """Whether the other nodes keep their quorum while a new node is expected but not online yet.
 
         Always false for a cluster of one, whose only node waits for the new one.

@@ -11,11 +11,11 @@ from provd.domain.operations import Operation
 from provd.domain.provisioning.restore import Restore
 from provd.domain.recovery.last_node import Revival
 
-ARCHIVE_LIVES = timedelta(days=30)
+ARCHIVE_RETENTION = timedelta(days=30)
 OUTDATED_AFTER = timedelta(days=3)
 """A replacement warns of a configuration backup that provd has not confirmed for this long."""
 
-SAVING = BackgroundJob(
+CONFIG_BACKUP_JOB = BackgroundJob(
     name="snapshots",
     done="saved the settings of {subject}",
     every=timedelta(days=1),
@@ -134,7 +134,7 @@ class Archive:
 
     @property
     def expires_at(self) -> datetime:
-        return self.taken_at + ARCHIVE_LIVES
+        return self.taken_at + ARCHIVE_RETENTION
 
     def is_of(self, host: Host) -> bool:
         """Whether the archive belongs to this host, by its ID and time of registration."""

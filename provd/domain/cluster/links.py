@@ -46,7 +46,7 @@ class Fit(IntEnum):
     """It needs a route that provd does not know."""
 
 
-def literal(text: str) -> IPAddress | None:
+def ip_or_none(text: str) -> IPAddress | None:
     """Parse the text as an IP address. Returns None if it is a host name."""
     try:
         return ip_address(text)
@@ -56,7 +56,9 @@ def literal(text: str) -> IPAddress | None:
 
 def link_names(cluster: Cluster) -> Sequence[str]:
     """Return the host names that corosync.conf has in place of addresses."""
-    return sorted({text for node in cluster.nodes for text in node.links.values() if literal(text) is None})
+    return sorted(
+        {text for node in cluster.nodes for text in node.links.values() if ip_or_none(text) is None}
+    )
 
 
 def corosync_links(cluster: Cluster, names: Mapping[str, IPAddress]) -> Sequence[CorosyncLink]:
@@ -67,7 +69,7 @@ def corosync_links(cluster: Cluster, names: Mapping[str, IPAddress]) -> Sequence
     links = []
     for number in sorted({number for node in cluster.nodes for number in node.links}):
         nodes = [node for node in cluster.nodes if number in node.links]
-        peers = tuple(literal(node.links[number]) or names[node.links[number]] for node in nodes)
+        peers = tuple(ip_or_none(node.links[number]) or names[node.links[number]] for node in nodes)
         # The address of an offline node may only be a copy of its first link.
         is_management = any(node.online and node.address in peers for node in nodes)
         links.append(CorosyncLink(number=number, peers=peers, is_management=is_management))

@@ -15,7 +15,7 @@ RESET_VOTES = "corosync-cfgtool -R"
 """The command that, on any node, gives all nodes their configured votes again."""
 
 
-def regain_command(cluster: Cluster) -> str:
+def regain_quorum_command(cluster: Cluster) -> str:
     """Return the shell command that gives the running nodes quorum again.
 
     With a QDevice it raises a node's votes, because corosync always expects the votes of a QDevice.
@@ -25,7 +25,7 @@ def regain_command(cluster: Cluster) -> str:
     return f"pvecm expected {cluster.votes_without()}"
 
 
-def after_restart(cluster: Cluster) -> str:
+def reboot_warning(cluster: Cluster) -> str:
     """Return the warning that a surviving node loses quorum at its next reboot, and how to regain it.
 
     corosync keeps lowered votes only in memory, and `pve-guests` waits for quorum without a limit.
@@ -33,7 +33,7 @@ def after_restart(cluster: Cluster) -> str:
     survivors = " or ".join(node.name for node in cluster.nodes if node.online)
     return (
         f"If {survivors} restarts, it has no quorum and starts no guest, not even a router or provd itself. "
-        f"Then make sure that the offline nodes are still off, and run `{regain_command(cluster)}` at its "
+        f"Then make sure that the offline nodes are still off, and run `{regain_quorum_command(cluster)}` at its "
         "console."
     )
 
@@ -95,7 +95,7 @@ def quorum_without(
     )
 
 
-def quorum_with_newcomer(
+def quorum_during_join(
     cluster: Cluster,
     name: str,
     changing: Collection[str] = (),
@@ -165,8 +165,8 @@ def _with_newcomer(
     if not cluster.quorate:
         return Quorum.BUSY
     others = settled.without_node(name)
-    if others.survives_newcomer(votes, changing):
+    if others.keeps_quorum_during_join(votes, changing):
         return Quorum.KEPT
     if len(others.nodes) == 1 and others.spare_votes() >= 0:
         return Quorum.BRIEFLY_LOST
-    return Quorum.BUSY if others.survives_newcomer(votes) else Quorum.MEMBERS_OFFLINE
+    return Quorum.BUSY if others.keeps_quorum_during_join(votes) else Quorum.MEMBERS_OFFLINE

@@ -65,7 +65,7 @@ def form_of(name: str) -> Form:
     return Form.RULE if _RULE.fullmatch(name) else Form.SERIAL
 
 
-def is_card(name: str) -> bool:
+def is_emmc_or_sd(name: str) -> bool:
     """Whether a kernel name or link is that of an eMMC or SD card."""
     return family(name) == "mmcblk" or name.startswith(f"{BY_ID}mmc-")
 

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from provd.domain.baremetal.hardware import Disk
-from provd.domain.disks.names import SYSTEM_DISK, Form, family, form_of, is_card
+from provd.domain.disks.names import SYSTEM_DISK, Form, family, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import is_called
 from provd.domain.errors import CannotInstall
 
@@ -26,7 +26,7 @@ def check_usable(names: Iterable[str]) -> None:
 
     The installers 8.4 to 9.2 do not know the names of such partitions.
     """
-    if card := next(filter(is_card, names), None):
+    if card := next(filter(is_emmc_or_sd, names), None):
         raise UnusableDisk(f"the installer cannot install on {card}, which is an eMMC or SD card")
 
 
@@ -46,7 +46,7 @@ def resolve(names: Sequence[str], disks: Sequence[Disk]) -> tuple[Disk, ...]:
     return tuple(found)
 
 
-def chosen_by_chance(names: Sequence[str], chosen: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
+def ambiguously_named(names: Sequence[str], chosen: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
     """Return the disks chosen by kernel name that may have data, and could have another name in another boot.
 
     A USB drive always counts, because it may only be plugged in for a while.

@@ -8,14 +8,14 @@ from attrs import Factory, evolve, frozen
 from provd.domain.baremetal.hardware import Disk
 from provd.domain.disks.contents import in_words
 from provd.domain.disks.kept import NewSystem, Obstacle
-from provd.domain.disks.names import Form, form_of, is_card
+from provd.domain.disks.names import Form, form_of, is_emmc_or_sd
 from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
     UnclearDisk,
     UnusableDisk,
+    ambiguously_named,
     check_usable,
-    chosen_by_chance,
     resolve,
 )
 from provd.domain.errors import Conflict, Invalid
@@ -163,7 +163,7 @@ class DiskSelection:
         if self.only_blank:
             return self._resolve_blank(found.disks)
         chosen = resolve(self.names, found.disks)
-        if doubtful := chosen_by_chance(self.names, chosen, found.disks):
+        if doubtful := ambiguously_named(self.names, chosen, found.disks):
             disk = doubtful[0]
             raise UnclearDisk(
                 f"{disk.described} {_data(disk)}, and its name can belong to another disk at each boot"
@@ -192,7 +192,9 @@ class DiskSelection:
         if not self.takes_blank:
             raise UnclearDisk(problem)
         free = tuple(
-            disk for disk in disks if disk.size and not is_card(disk.device) and not self._why_kept(disk)
+            disk
+            for disk in disks
+            if disk.size and not is_emmc_or_sd(disk.device) and not self._why_kept(disk)
         )
         if len(free) != len(self.names):
             count = f"the system needs {len(self.names)} of the blank disks, and provd may take {len(free)}"

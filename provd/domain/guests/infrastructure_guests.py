@@ -83,7 +83,7 @@ class Service:
     @property
     def addresses(self) -> frozenset[str]:
         """Its IP addresses: the resolved ones, and `host` if that is an address."""
-        return (self.resolved | {literal(self.host)}) - {""}
+        return (self.resolved | {canonical_ip(self.host)}) - {""}
 
     @property
     def names(self) -> frozenset[str]:
@@ -93,7 +93,7 @@ class Service:
     @property
     def label(self) -> str:
         """The first DNS label of its host name. Empty if the host is an IP address."""
-        return "" if literal(self.host) else self.host.lower().partition(".")[0]
+        return "" if canonical_ip(self.host) else self.host.lower().partition(".")[0]
 
     def is_machine(self, name: str, addresses: Collection[str]) -> bool:
         """Whether the service is on the machine with this short name, or with one of these addresses."""
@@ -166,7 +166,7 @@ class Server:
         return guest_label(self.vmid, self.name)
 
     @property
-    def can_be_asked(self) -> bool:
+    def can_be_probed(self) -> bool:
         """Whether provd has an address, storage or mount point through which to probe the server."""
         return bool(self.address or self.storage or self.path)
 
@@ -289,7 +289,7 @@ class Servers:
             vmid
             for vmid, guest in self.candidates.items()
             if (known := guest.configured | guest.reported)
-            and not any(map(literal, known))
+            and not any(map(canonical_ip, known))
             and not self._is_denied(vmid, role)
         }
 
@@ -429,7 +429,7 @@ def _ordered(servers: Iterable[Server]) -> tuple[Server, ...]:
 
 
 @lru_cache(maxsize=1024)
-def literal(text: str) -> str:
+def canonical_ip(text: str) -> str:
     """Return an IP address in its canonical form, without brackets and zone. Empty: the text is a name."""
     with suppress(ValueError):
         return str(ip_address(text.strip("[]").partition("%")[0]))

@@ -33,7 +33,7 @@ class LastGuest:
         return not (self.runs_there or (self.moved_to and self.was_off))
 
 
-def follow(
+def track_guests(
     node: str, before: Sequence[LastGuest], guests: Iterable[Guest], *, is_online: bool
 ) -> tuple[LastGuest, ...]:
     """Return the node's remembered guests, updated with where they are and whether they run.
@@ -58,7 +58,7 @@ def follow(
     return tuple(sorted(found, key=lambda last: (last.was_off, last.vmid)))
 
 
-def whereabouts(last_known_guests: Sequence[LastGuest]) -> str:
+def describe_locations(last_known_guests: Sequence[LastGuest]) -> str:
     """Return sentences that say which guests of an offline node are down, and where the others run."""
     sentences = []
     if down := [guest.label for guest in last_known_guests if guest.is_down]:

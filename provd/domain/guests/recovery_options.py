@@ -205,7 +205,7 @@ class GuestCondition:
         return {server.vmid for server in self.backups_wait_for} == {self.vmid}
 
     @property
-    def is_in_hands_of_ha(self) -> bool:
+    def is_managed_by_ha(self) -> bool:
         """Whether HA manages the guest, and has not given up on it."""
         return self.ha_state not in ("", *HA_HAS_GIVEN_UP)
 
@@ -233,7 +233,7 @@ class GuestCondition:
     @property
     def backup_lacks(self) -> tuple[str, ...]:
         """The keys of its lost volumes that the backup does not have."""
-        return restoration(self).lacking
+        return split_volumes(self).lacking
 
 
 @frozen(kw_only=True)
@@ -247,7 +247,7 @@ class VolumeSplit:
     """These may have survived, but cannot be attached. Then provd does not restore the guest."""
 
 
-def restoration(guest: GuestCondition, *, elsewhere: bool = False) -> VolumeSplit:
+def split_volumes(guest: GuestCondition, *, elsewhere: bool = False) -> VolumeSplit:
     """Sort the guest's volumes by what a restore of its backup does: restored, kept, lacking or doubtful.
 
     With `elsewhere`, the restore is on another node, which cannot reach the disks of the dead one.
@@ -296,7 +296,7 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
     option = _by_copies(guest)
     replica = guest.replica if _helps(guest.replica, guest) else None
     backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
-    split = restoration(guest)
+    split = split_volumes(guest)
     can_restore = backup is not None and split.restored and not split.doubtful and not guest.restore_obstacle
     sentences = [*_role_sentences(guest), *_losses(guest, option)]
     if replica is not None:
@@ -324,7 +324,7 @@ def recovery_of(guest: GuestCondition, at: datetime) -> GuestRecovery:
 
 def _unfinished(guest: GuestCondition) -> GuestRecovery:
     """Return the recovery of a guest whose restore runs or was interrupted, with the backup for a retry."""
-    backup = None if guest.restore_obstacle or restoration(guest).doubtful else guest.backup
+    backup = None if guest.restore_obstacle or split_volumes(guest).doubtful else guest.backup
     sentences = [
         "A restore runs, or was interrupted.",
         *(f"{volume}." for volume in guest.volumes if volume.note or volume.place is Place.HALF_WRITTEN),

@@ -17,7 +17,7 @@ class Move:
     """provd has seen the old system since, so guests may have newer data than their backups."""
 
 
-def way_back(name: str) -> str:
+def cancel_move_advice(name: str) -> str:
     """Return the advice on how to cancel the prepared move of the node `name`."""
     return (
         "Until you start the replacement, you can go back: start the node from its old disk, and run "
@@ -40,5 +40,5 @@ def next_steps(name: str) -> list[str]:
         f"`provd host replace {name} --mac MAC`.",
         f"For a USB stick, install Proxmox VE as `provd host sheet {name}` shows, and run "
         f"`provd host replace {name} --onto ADDRESS`.",
-        way_back(name),
+        cancel_move_advice(name),
     ]

@@ -84,7 +84,7 @@ class FormerHost:
     """Only if a system that the owner has installed takes its place."""
 
 
-def propose_cards(
+def propose_nic_mapping(
     old: Sequence[Link], used: Collection[str], new: Sequence[Link], boot: Link
 ) -> Mapping[str, Mac]:
     """Propose which new NIC takes each old interface name, as MAC addresses by name.
@@ -113,7 +113,7 @@ def propose_cards(
     return {name: macs[name] for name in sorted(macs)}
 
 
-def check_cards(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequence[Link] | None) -> None:
+def check_nic_mapping(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequence[Link] | None) -> None:
     """Raise `Invalid` if the mapping of old names to new NICs has an unknown name or NIC, or a NIC twice.
 
     `new` is None if the NICs of the new machine are unknown.

@@ -227,7 +227,7 @@ class UpdateReport:
     def obstacle(self) -> Obstacle | None:
         return self.updates.obstacle if isinstance(self.updates, Updates) else None
 
-    def hindered_after(self, last: "UpdateReport | None") -> timedelta | None:
+    def blocked_duration_after(self, last: "UpdateReport | None") -> timedelta | None:
         """Return how long the same obstacle has blocked updates, given the previous report. None: there is
         none.
 

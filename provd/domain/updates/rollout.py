@@ -114,7 +114,7 @@ class NodeOptions(Protocol):
     def shut_down_guests(self) -> bool: ...
 
 
-ROLLED = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
+ROLLOUT_KINDS = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
 """The kinds that a rollout can have, each with what becomes of the cluster."""
 
 

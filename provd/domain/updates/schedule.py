@@ -176,7 +176,7 @@ def is_current(found: Updates | str | None) -> bool:
     return isinstance(found, Updates) and not (found.packages or found.apt_errors or found.repository_errors)
 
 
-def suspension(failures: Sequence[Operation]) -> str:
+def suspension_reason(failures: Sequence[Operation]) -> str:
     """List the failed or cancelled operations that suspend scheduled updates. Empty: an update may start.
 
     `failures` are the updates and reboots that did not succeed, and that nobody has accepted. The same

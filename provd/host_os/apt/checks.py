@@ -41,7 +41,7 @@ _NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the 
 
 def check_updates(name: str, found: Updates) -> list[Check]:
     """Check the repositories of the node `name`, apt's plan, and the disk space if there are updates."""
-    checks = [_check_repositories(name, found), *_plan(name, found)]
+    checks = [_check_repositories(name, found), *_check_plan(name, found)]
     return [*checks, _check_space(name, found)] if found.packages else checks
 
 
@@ -49,7 +49,9 @@ def check_obstacle(name: str, found: Updates) -> Check:
     """Return the check that explains why the node `name` cannot get its updates. It must have an obstacle."""
     if found.obstacle is Obstacle.NO_REPOSITORY:
         return _no_repository(name)
-    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _check_repositories(name, found)
+    return (
+        next(_check_plan(name, found)) if found.obstacle is Obstacle.APT else _check_repositories(name, found)
+    )
 
 
 def _no_repository(name: str) -> Check:
@@ -96,7 +98,7 @@ def _check_repositories(name: str, updates: Updates) -> Check:
     return ok("repositories", f"All repositories of {name} answer.")
 
 
-def _plan(name: str, updates: Updates) -> Iterator[Check]:
+def _check_plan(name: str, updates: Updates) -> Iterator[Check]:
     """Yield the checks of apt's plan: errors, removed packages, a new major release, and held packages."""
     if errors := "; ".join(updates.apt_errors):
         yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(updates))

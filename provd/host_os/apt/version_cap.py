@@ -70,7 +70,7 @@ def parse_offers(output: str) -> Offers:
     return Offers(dict(versions), frozenset(re.findall(r"(?m)^ +(\S+) -> ", output)), series)
 
 
-def ceiling(wanted: Versions, offers: Offers, sources: Mapping[str, str]) -> str:
+def cap_preferences(wanted: Versions, offers: Offers, sources: Mapping[str, str]) -> str:
     """Return apt preferences that ban all above the oldest offered version that is at least the `wanted` one.
 
     They also ban other kernel series. They name source packages, from `sources`, because the packages of one

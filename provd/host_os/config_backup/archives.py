@@ -183,7 +183,7 @@ async def _later_clock(session: Session) -> datetime:
     return max(now(), datetime.fromtimestamp(int(seconds), UTC)) if is_time else now()
 
 
-def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:
+def does_not_fit_error(paths: Iterable[str], room: int) -> ProfileFailed:
     """Return the error for files that fitted into the archive during the checks, but do not fit any more."""
     names = wording.listed([one_line(f"/{covered.on_disk(path)}") for path in sorted(paths)])
     return ProfileFailed(f"since the checks, {names} no longer fits into the archive of {wording.size(room)}")
@@ -254,7 +254,7 @@ class _Chosen:
             fits = self.size + size <= self.room
             skipped += 0 if fits else size
             if (count >= MOST_ENTRIES or not fits) and not self.promised.isdisjoint((path, *parents(path))):
-                raise outgrown([path], self.room)
+                raise does_not_fit_error([path], self.room)
             if count >= MOST_ENTRIES or skipped > MOST_SKIPPED or len(self.without_room) >= MOST_NAMED:
                 self.without_room.insert(0, f"/{path} and all files after it")
                 return

@@ -102,7 +102,7 @@ def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
 
 
 @contextmanager
-def naming_damage(saved: Saved) -> Iterator[None]:
+def explain_read_errors(saved: Saved) -> Iterator[None]:
     """Re-raise read errors of the block with the name of the archive or backup, and with what to do."""
     try:
         yield
@@ -131,7 +131,7 @@ async def find(
     """
     lacking = set[bytes]()
     for saved in among:
-        with naming_damage(saved):
+        with explain_read_errors(saved):
             listing = await _list(files, saved, path, after, limit, lacking)
         if listing.item.entry or listing.children or listing.has_more or listing.item.files:
             return listing

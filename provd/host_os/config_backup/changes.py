@@ -14,12 +14,12 @@ from provd.domain.text import wording
 from provd.domain.text.file_names import escaped
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.browsing import (
+    explain_read_errors,
     find,
     from_label,
     kind_of,
     label_of,
     name_of,
-    naming_damage,
     sources,
 )
 from provd.host_os.config_backup.reading import Saved, SavedFiles
@@ -62,7 +62,7 @@ async def changes(
     async def version(saved: Saved) -> Version:
         """Return the file as this source has it, without an entry if it is not there."""
         try:
-            with naming_damage(saved):
+            with explain_read_errors(saved):
                 return Version(saved, await files.entry(saved, path))
         except NotFound:
             return Version(saved, None)
@@ -163,7 +163,7 @@ def _lines(version: Version) -> list[bytes]:
         return []
     if version.entry.size > LARGEST_TEXT:
         raise _NoDiff(f"the file is larger than {wording.size(LARGEST_TEXT)}")
-    with naming_damage(version.saved):
+    with explain_read_errors(version.saved):
         content = version.entry.content
     if b"\0" in content:
         raise _NoDiff("the file is binary")

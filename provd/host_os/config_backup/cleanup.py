@@ -27,12 +27,12 @@ VERIFY = BackgroundJob(
     deadline=timedelta(hours=1),
     overdue_after=timedelta(days=2),
 )
-LOOK_SECONDS = 1.0
+PAUSE_SECONDS = 1.0
 """The pause after a change, so that many changes cost one query."""
 
 
 @frozen(eq=False)
-class Upkeep:
+class SavedFilesCleanup:
     """The background jobs that clean up configuration backups and archives, and verify the backups."""
 
     snapshots: ConfigBackupFiles
@@ -45,7 +45,7 @@ class Upkeep:
     def scheduled_jobs(self) -> list[ScheduledJob]:
         return [
             ScheduledJob(
-                CLEAN, self._clean, is_wanted=self._is_cleanup_due, pause=LOOK_SECONDS, at_start=True
+                CLEAN, self._clean, is_wanted=self._is_cleanup_due, pause=PAUSE_SECONDS, at_start=True
             ),
             ScheduledJob(VERIFY, self._verify, at_start=True),
         ]

@@ -15,16 +15,16 @@ from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings, listing
 from provd.host_os.config_backup.tar import parents
 from provd.host_os.config_backup.unpackaged_files import (
-    Found,
+    DiskFile,
     Kind,
     empty_directories,
     is_built_link,
-    read_stock,
+    read_disk_files,
     stock,
 )
 from provd.host_os.restore import interfaces, mounts, network
 from provd.host_os.restore.apt import packages
-from provd.host_os.restore.apt.packages import Course
+from provd.host_os.restore.apt.packages import PackageOutcome
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.scripts import Run
 from provd.proxmox.read.roles import FUNCTIONS
@@ -77,11 +77,11 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     """
     entries = await transfer.read_facts(run, _DESCRIBE, detail)
     system = Settings(dict(entries))
-    orphans = packages.choose(system, Restore.EVERYTHING, system.release).on(Course.NO_SOURCE)
-    entries |= await read_stock(
+    orphans = packages.choose(system, Restore.EVERYTHING, system.release).on(PackageOutcome.NO_SOURCE)
+    entries |= await read_disk_files(
         run, system, [package.name for package in orphans], _MEASURE_SECONDS.get(detail, 0)
     )
-    listed = {**system.sizes("files"), **_saved(Settings(dict(entries)))}
+    listed = {**system.sizes("files"), **_restorable_sizes(Settings(dict(entries)))}
     unchanged = {*system.lines("provd/packaged"), *paths.untouched(system)}
     # A package can bring the key of its own source.
     unchanged = {path for path in unchanged if not _OTHERS_KEY.match(path)}
@@ -138,10 +138,10 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     )
 
 
-def _saved(system: Settings) -> Mapping[str, int]:
+def _restorable_sizes(system: Settings) -> Mapping[str, int]:
     """Return the size of each file on the system disks that a configuration backup can restore, by path."""
 
-    def is_restorable(path: str, file: Found) -> bool:
+    def is_restorable(path: str, file: DiskFile) -> bool:
         if not paths.SAVED.fullmatch(path):
             return False
         is_plain = file.kind in (Kind.FILE, Kind.LINK, Kind.PACKAGED)

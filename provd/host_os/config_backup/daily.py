@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import Record
-from provd.domain.cluster.config_backup import SAVING, ConfigBackup, Membership, NodeFacts
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, Membership, NodeFacts
 from provd.domain.errors import (
     ClusterFailed,
     Conflict,
@@ -61,7 +61,7 @@ class DailyConfigBackups:
         # One host at a time, to spare memory and disk.
         self.fleet.background_jobs.add(
             ScheduledJob(
-                SAVING,
+                CONFIG_BACKUP_JOB,
                 lambda name: self._save(self._host(name)),
                 self._subjects,
                 self._deferral,
@@ -84,7 +84,7 @@ class DailyConfigBackups:
         """
         host, began = self.fleet.host(host_id), now()
         await self.fleet.background_jobs.report(
-            SAVING, host.hostname, error=await self._save(host), began=began
+            CONFIG_BACKUP_JOB, host.hostname, error=await self._save(host), began=began
         )
 
     async def catch_up(self, host: Host) -> None:
@@ -93,7 +93,7 @@ class DailyConfigBackups:
         It does nothing if the job is deferred, the host is busy, or the last attempt failed.
         """
         name = host.hostname
-        record = self.fleet.background_jobs.record(SAVING, name) or Record(owed_since=now())
+        record = self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name) or Record(owed_since=now())
         if not record.failures and not self._deferral(name) and self._is_wanted(name, record):
             with suppress(Conflict):
                 await self.take(host.id)
@@ -178,12 +178,12 @@ class DailyConfigBackups:
         return [
             name
             for name in names
-            if name in listed or self.fleet.background_jobs.record(SAVING, name) is not None
+            if name in listed or self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name) is not None
         ]
 
     def _deferral(self, name: str) -> str:
         """Return why the configuration backup of this host is put off, or an empty text if it is not."""
-        record = self.fleet.background_jobs.record(SAVING, name)
+        record = self.fleet.background_jobs.record(CONFIG_BACKUP_JOB, name)
         if not self.is_on:
             return "proxmox.snapshots is off"
         if not self.access.joins(self._host(name)):
@@ -264,12 +264,12 @@ async def read_running_node(old_system: SystemReader, host: Host) -> tuple[Setti
         system = await read_settings(session.run)
         cluster = await read_cluster_files(session.run)
     entry = Membership(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
-    own = old_system.store.read(lambda db: _own(db, host, risks.guests))
+    own = old_system.store.read(lambda db: _own_guests(db, host, risks.guests))
     facts = NodeFacts(membership=entry, ceph=system.ceph, guests=own)
     return with_machine(system, machine), cluster, facts
 
 
-def _own(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]:
+def _own_guests(db: Db, host: Host, present: Collection[int]) -> tuple[int, ...]:
     """Return the sorted IDs of the guests that belong to a host, given those that are `present` on it.
 
     A guest that provd has moved for maintenance still belongs to its original node.

@@ -38,17 +38,17 @@ def machine_of(system: Settings) -> Machine | None:
 
 def changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> list[str]:
     """Describe how two configuration backups differ, one line per kind, like `changed files: /etc/hosts`."""
-    before, after = _lists(old, old_facts), _lists(new, new_facts)
+    before, after = _inventory(old, old_facts), _inventory(new, new_facts)
     by_kind: dict[str, Collection[str]] = {}
     for title, names in after.items():
         by_kind[f"new {title}"], by_kind[f"removed {title}"] = names - before[title], before[title] - names
     by_kind["changed files"] = [
         f"/{path}"
-        for path in _files(old) & _files(new)
+        for path in _tracked_files(old) & _tracked_files(new)
         if old.files[path] != new.files[path]  # Owners and modes count, too.
     ]
     lines = [f"{title}: {shown(sorted(map(one_line, names)))}" for title, names in by_kind.items() if names]
-    return [*lines, *_others(old, old_facts, new, new_facts)]
+    return [*lines, *_other_changes(old, old_facts, new, new_facts)]
 
 
 def lost_essentials(old: Settings, new: Settings) -> list[str]:
@@ -56,12 +56,12 @@ def lost_essentials(old: Settings, new: Settings) -> list[str]:
     topics = paths.topics(old)
     return sorted(
         one_line(f"/{path}")
-        for path in _files(old) - new.files.keys()
+        for path in _tracked_files(old) - new.files.keys()
         if topics[path] not in (Topic.ADDITIONS, Topic.INSTALLATION)
     )
 
 
-def _files(system: Settings) -> set[str]:
+def _tracked_files(system: Settings) -> set[str]:
     """Return the paths of the files whose changes count: all but logs, histories and installation state.
 
     Root's public SSH key always counts.
@@ -73,7 +73,7 @@ def _files(system: Settings) -> set[str]:
     }
 
 
-def _lists(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
+def _inventory(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
     """Return the names of a node's guests, disks, NICs, packages, files and more, by title, for comparing."""
     machine = machine_of(system)
     disks = machine.identity.disks if machine is not None else ()
@@ -99,11 +99,11 @@ def _lists(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
         "kernel arguments": frozenset(
             word for word in system.read("provd/cmdline").split() if not re.match("BOOT_IMAGE=|initrd=", word)
         ),
-        "files": frozenset(f"/{path}" for path in _files(system)),
+        "files": frozenset(f"/{path}" for path in _tracked_files(system)),
     }
 
 
-def _others(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> Iterator[str]:
+def _other_changes(old: Settings, old_facts: NodeFacts, new: Settings, new_facts: NodeFacts) -> Iterator[str]:
     """Yield a line for each change of the cluster membership, Debian release, disk layout or machine."""
     if old_facts.membership != new_facts.membership:
         yield "another node ID, number of votes or corosync link"

@@ -17,7 +17,7 @@ from provd.host_os.config_backup.from_api import read_report
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.stored_files import ConfigBackupFiles
 from provd.host_os.profile.apply import HostProfiles
-from provd.host_os.profile.current_settings import Present, read_present
+from provd.host_os.profile.current_settings import Present, read_current_settings
 from provd.host_os.restore import network
 from provd.host_os.restore.plan import Plan
 from provd.proxmox.admin import ClusterAdmin
@@ -42,7 +42,7 @@ class SystemReader:
         """Read a running node's address and settings over SSH, as host options. Raises `OutsideFailed`."""
         await self.admin.cluster(None)  # finds the node's address
         async with self.admin.open_node(host.hostname) as session:
-            return await read_present(session.run, host.options)
+            return await read_current_settings(session.run, host.options)
 
     async def settings(self, context: OperationContext, snapshot: ConfigBackup | None) -> Settings | None:
         """Load the node's own files from a configuration backup, or return None if there are none.
@@ -67,7 +67,7 @@ class SystemReader:
         `ProfileFailed`.
         """
         old = own_part(await self.snapshots.open(snapshot))
-        return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)
+        return old if snapshot.facts.cards is None else network.with_nics(old, snapshot.facts.cards)
 
     async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:
         """Read the settings of a running node over SSH, or through the API if provd has no SSH key.
@@ -90,7 +90,7 @@ class SystemReader:
         address, server_type = host.options.address, self.profiles.server_types.of(host)
         configured, root_size = set(), None
         own = network.static_address(old)
-        servers = {*network.name_servers(old), *([str(own.dns)] if own and network.name_servers(old) else ())}
+        servers = {*network.dns_servers(old), *([str(own.dns)] if own and network.dns_servers(old) else ())}
         if address is not None and str(address.dns) not in servers:
             configured.add("etc/resolv.conf")
         if server_type is not None and server_type.zfs.arc_max is not None:

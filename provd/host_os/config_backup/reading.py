@@ -15,7 +15,7 @@ from provd.domain.hosts import Host
 from provd.domain.text.untrusted_json import one_line
 from provd.host_os.config_backup.archives import Archives
 from provd.host_os.config_backup.stored_files import ConfigBackupFiles
-from provd.host_os.config_backup.tar import Entry, as_tar, gathered, gzipped, is_below
+from provd.host_os.config_backup.tar import Entry, as_tar, buffered, gzipped, is_below
 from provd.store.host_os import config_backup as snapshots
 
 T = TypeVar("T")
@@ -100,7 +100,7 @@ class SavedFiles:
         """
         entries = self._below(saved, folder)
         plain = as_tar(chain([await _first(entries, folder)], entries))
-        return Threaded(gathered(gzipped(plain) if gzip else plain))
+        return Threaded(buffered(gzipped(plain) if gzip else plain))
 
     async def verify(self, saved: Saved, folder: str = "") -> None:
         """Read all content below a folder, and raise `ContentDamaged` with the path of a damaged file.

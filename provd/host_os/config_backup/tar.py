@@ -311,7 +311,7 @@ def gzipped(pieces: Iterable[bytes]) -> Iterator[bytes]:
     yield compressor.flush()
 
 
-def gathered(pieces: Iterable[bytes], size: int = CHUNK) -> Iterator[bytes]:
+def buffered(pieces: Iterable[bytes], size: int = CHUNK) -> Iterator[bytes]:
     """Yield the same bytes in pieces of at least `size`, except for the last."""
     pending = bytearray()
     for piece in pieces:

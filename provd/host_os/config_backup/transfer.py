@@ -111,7 +111,7 @@ async def upload(run: Run, files: Files, links: Sequence[str] = ()) -> None:
     Those of `links` that lead nowhere are removed again. Raises `ProfileFailed`.
     """
     name, sent = secrets.token_hex(8), 0
-    pieces = tar.gathered(tar.gzipped(tar.as_tar(tar.in_order(files))), UPLOAD_PIECE)
+    pieces = tar.buffered(tar.gzipped(tar.as_tar(tar.in_order(files))), UPLOAD_PIECE)
     piece = await trio.to_thread.run_sync(next, pieces, b"")
     while following := await trio.to_thread.run_sync(next, pieces, b""):
         await run_script(run, _BEGIN + _RECEIVE, name, f"{sent:06}", stdin=piece)

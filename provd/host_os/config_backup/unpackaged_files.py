@@ -50,7 +50,7 @@ class Kind(StrEnum):
 
 
 @frozen
-class Found:
+class DiskFile:
     """A record in the list of files on the system disks."""
 
     kind: Kind
@@ -61,7 +61,7 @@ class Found:
     """The package that has the file, or the target of the link."""
 
 
-async def read_stock(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
+async def read_disk_files(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
     """List the files on a host's system disks that no package brings back, and the data that mounts hide.
 
     Returns the lists as facts in provd/. `orphans` are the packages that no source offers. `seconds` is the
@@ -97,7 +97,7 @@ def mount_points(system: Settings) -> Sequence[str]:
     return sorted(target for target in targets if target and target.isprintable() and _is_on_disk(target))
 
 
-def apart_from_trees(system: Settings) -> Sequence[str]:
+def separately_listed_paths(system: Settings) -> Sequence[str]:
     """Return the mount points and large files inside directories that are listed only with a total size.
 
     Those totals leave them out. The result also has the large files that mounts hide.
@@ -122,19 +122,19 @@ def _is_on_disk(path: str) -> bool:
     return not any(is_below(path, top) for top in _NO_DISK)
 
 
-def stock(system: Settings) -> Mapping[str, Found]:
-    """Return the listed files of the system disks by path, as `read_stock` has recorded them.
+def stock(system: Settings) -> Mapping[str, DiskFile]:
+    """Return the listed files of the system disks by path, as `read_disk_files` has recorded them.
 
     The result is empty if a release without such a list saved the system.
     """
-    found: dict[str, Found] = {}
+    found: dict[str, DiskFile] = {}
     for record in system.read("provd/stock").split("\0"):
         if row := _RECORD.fullmatch(record):  # A later record of a path says more than an earlier one.
-            found[row[5]] = Found(Kind(row[1]), int(row[2]), int(row[3]), row[4].removeprefix("-"))
+            found[row[5]] = DiskFile(Kind(row[1]), int(row[2]), int(row[3]), row[4].removeprefix("-"))
     return found
 
 
-def is_built_link(path: str, found: Found) -> bool:
+def is_built_link(path: str, found: DiskFile) -> bool:
     """Whether a file is a link that update-alternatives or update-ca-certificates has made."""
     return found.package == _ALTERNATIVE or (found.kind is Kind.LINK and path.startswith("etc/ssl/certs/"))
 

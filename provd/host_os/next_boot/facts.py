@@ -12,7 +12,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.next_boot.network import differences
 from provd.host_os.restore.kernel.drivers import FUNCTIONS, blacklisted, module_names
-from provd.host_os.restore.kernel.next_boot import Card
+from provd.host_os.restore.kernel.next_boot import ConnectedNic
 from provd.host_os.scripts import Run
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
@@ -81,7 +81,7 @@ class NextBoot:
     """The modules for the root file system that the kernel does not have."""
     initrd_lacks: tuple[str, ...] = ()
     """The modules for the root file system that the kernel has, but not in its initrd."""
-    cards: tuple[Card, ...] = ()
+    cards: tuple[ConnectedNic, ...] = ()
     """The NICs that have a link."""
     module_settings: Mapping[str, str] = field(factory=dict)
     """The files of modprobe and the kernel arguments, by name."""
@@ -135,7 +135,7 @@ def parse_next_boot(done: Completed) -> NextBoot:
         lost_modules=tuple(_lost_modules(facts, blacklisted("\n".join(settings.values())))),
         root_lacks=_texts(facts["not_in_kernel"]),
         initrd_lacks=_texts(facts["not_in_initrd"]),
-        cards=tuple(Card.from_row(*row) for row in _rows(facts["card"], 4)),
+        cards=tuple(ConnectedNic.from_row(*row) for row in _rows(facts["card"], 4)),
         module_settings=settings,
         partitions={uuid: _partition(state) for uuid, state in _rows(facts["partition"], 2)},
         locked_at_boot=tuple(name for when, name in _rows(facts["locked"], 2) if when == "boot"),

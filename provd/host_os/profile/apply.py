@@ -62,7 +62,7 @@ class HostProfiles:
         return link_addresses(interfaces, await read_management(partial(ssh.run_command, context)))
 
 
-async def take_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
+async def run_profile_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
     """Run those profile steps on the host that this operation has not run yet, and return a summary.
 
     A failed step does not stop the others. Raises `Incomplete` at the end if any has failed.

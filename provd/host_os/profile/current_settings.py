@@ -15,7 +15,7 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import network as restored
 from provd.host_os.restore.interfaces import MAIN, stanzas
-from provd.host_os.restore.nics import read_cards
+from provd.host_os.restore.nics import read_nics
 from provd.host_os.scripts import Run
 from provd.proxmox.ssh.shell import shell
 
@@ -64,7 +64,7 @@ class Present:
     """The interfaces that carry the management address without a VLAN tag."""
 
 
-async def read_present(run: Run, options: HostOptions) -> Present:
+async def read_current_settings(run: Run, options: HostOptions) -> Present:
     """Read a node's address, network, DNS and time servers, kernel arguments and repository into `options`.
 
     Raises `ProfileFailed` if they cannot be read, or no interface has an address and a gateway.
@@ -75,12 +75,12 @@ async def read_present(run: Run, options: HostOptions) -> Present:
     if done.exit_status != 0 or len(output) != 8:
         raise ProfileFailed("the host did not report its settings")
     network, resolv, former_resolv, tunnelled, ntp, arguments, free, included = output
-    renamed = restored.renamed(network, {nic.name: nic.new_name for nic in await read_cards(run)})
+    renamed = restored.renamed(network, {nic.name: nic.new_name for nic in await read_nics(run)})
     texts = {MAIN: renamed, restored.RESOLV: resolv, restored.BEFORE_TAILSCALE: former_resolv}
     system = Settings(
         {path: Entry.of(text) for path, text in (texts | {"provd/tunnelled": tunnelled}).items()}
     )
-    dns = restored.name_servers(system)
+    dns = restored.dns_servers(system)
     if (static := restored.static_address(system)) is None:
         raise ProfileFailed("no interface in /etc/network/interfaces has an address and a gateway")
     management = Management(static.cidr, static.gateway)
@@ -91,7 +91,7 @@ async def read_present(run: Run, options: HostOptions) -> Present:
         # A rebuild restores the files themselves, unless the profile has a network.
         "network": None if problems else interfaces,
         # The profile applies before the services run that some DNS servers need.
-        "dns": dns if dns == restored.first_name_servers(system) else None,
+        "dns": dns if dns == restored.early_dns_servers(system) else None,
         "ntp": ntp.split() or None,
         "kernel_arguments": own_arguments or None,
         "repositories": "no-subscription" if free.strip() else None,

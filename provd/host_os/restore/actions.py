@@ -24,8 +24,8 @@ from provd.host_os.restore import compare, interfaces, network, software
 from provd.host_os.restore.apt import install
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.kernel.drivers import Driver
-from provd.host_os.restore.kernel.next_boot import keep_cards
-from provd.host_os.restore.plan import BESIDE, Plan
+from provd.host_os.restore.kernel.next_boot import keep_nic_drivers
+from provd.host_os.restore.plan import OLD_SUFFIX, Plan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
 
@@ -207,7 +207,7 @@ async def restore_files(run: Run, plan: Plan) -> str:
     )
     await run_script(run, _ACTIVATE, *_units_to_disable(plan, new))
     changes = [*await _restore_boot(run, plan, new, unbuilt), *(f"/{path}" for path in files)]
-    if changes and (taken_back := await keep_cards(run)):
+    if changes and (taken_back := await keep_nic_drivers(run)):
         raise ProfileFailed(taken_back)
     if unbuilt:
         names = shown(driver.name for driver in unbuilt)
@@ -259,11 +259,11 @@ async def restore_network(run: Run, plan: Plan) -> str:
     new = await read_settings(run, Detail.FILES)
     links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
     if names := network.renames(plan.card_names, new):
-        new = await rename_cards(run, new, plan.card_names, links)
+        new = await rename_nics(run, new, plan.card_names, links)
     else:
         await _write(run, plan, links)
     if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):
-        text = interfaces.flattened(network.moved(plan.old, new))
+        text = interfaces.flattened(network.with_new_address(plan.old, new))
         await try_network(run, encode(text), sufficient=sorted(compare.expected_interfaces(plan)))
         # The trial has replaced the main file, even if only an included one was missing.
         staged = {interfaces.MAIN: new.files[interfaces.MAIN], **files}
@@ -287,7 +287,7 @@ async def check_network(run: Run, plan: Plan) -> str:
     return await restore_network(run, plan)
 
 
-async def rename_cards(run: Run, new: Settings, wanted: Mapping[str, str], links: Files) -> Settings:
+async def rename_nics(run: Run, new: Settings, wanted: Mapping[str, str], links: Files) -> Settings:
     """Rename the NICs of a running system, write the link files, and return its settings afterwards.
 
     `wanted` has the names by MAC address, which `links` pin. Raises `ProfileFailed` if a NIC keeps another
@@ -343,7 +343,7 @@ async def restore_services(run: Run, plan: Plan) -> str:
         units = [mount.unit for mount in plan.mounts if mount.unit and mount.was_mounted]
         await run_script(run, _START, *units, *stopped)
     # The comparison reports it if the service that it needs does not run.
-    names = _missing(plan, new, lambda path, _: path == network.RESOLV) if plan.has_late_name_server else {}
+    names = _missing(plan, new, lambda path, _: path == network.RESOLV) if plan.has_late_dns_server else {}
     if names and not compare.stopped_units(plan, await read_settings(run, Detail.UNITS)):
         await _write(run, plan, names)
     if ssh := _missing(plan, new, lambda path, _: bool(SSHD_CONFIG.fullmatch(path))):
@@ -358,12 +358,12 @@ def _is_late(plan: Plan, path: str) -> bool:
 
     These are the settings of sshd, and an /etc/resolv.conf whose DNS server needs such a service.
     """
-    return bool(SSHD_CONFIG.fullmatch(path)) or (path == network.RESOLV and plan.has_late_name_server)
+    return bool(SSHD_CONFIG.fullmatch(path)) or (path == network.RESOLV and plan.has_late_dns_server)
 
 
 def _topic(plan: Plan, path: str) -> Topic:
     """Return the topic of a file that is restored. A `.dpkg-old` file has that of its original."""
-    return plan.topics.get(path.removesuffix(BESIDE)) or paths.topic_of(path)
+    return plan.topics.get(path.removesuffix(OLD_SUFFIX)) or paths.topic_of(path)
 
 
 def _missing(plan: Plan, new: Settings, wanted: Callable[[str, Topic], bool]) -> Files:

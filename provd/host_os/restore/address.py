@@ -81,7 +81,7 @@ def address_of(system: Settings, option: StaticAddress | None) -> StaticAddress 
         return own
     if own.cidr != option.cidr and option.cidr in network.addresses(system):
         return option
-    has_dns = not network.first_name_servers(system) or str(option.dns) in network.name_servers(system)
+    has_dns = not network.early_dns_servers(system) or str(option.dns) in network.dns_servers(system)
     return evolve(own, dns=option.dns) if has_dns else own
 
 

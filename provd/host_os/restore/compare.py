@@ -9,11 +9,11 @@ from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import coverage, mounts, network, software
-from provd.host_os.restore.apt.packages import Course, installed
+from provd.host_os.restore.apt.packages import PackageOutcome, installed
 from provd.host_os.restore.coverage import Coverage
 from provd.host_os.restore.data_disks import data_pools
 from provd.host_os.restore.kernel.drivers import drivers
-from provd.host_os.restore.plan import BESIDE, Plan
+from provd.host_os.restore.plan import OLD_SUFFIX, Plan
 
 Differences = Mapping[str, Sequence[str]]
 """The names of what is missing, by a title for people."""
@@ -38,7 +38,7 @@ def differences(plan: Plan, new: Settings) -> Differences:
         "corosync links": _broken_links(new) - _broken_links(old),
         "ZFS pools": _data_pools(old) - new.names("zfs-pools"),
         "volume groups": old.names("volume-groups") - new.names("volume-groups") - {"pve"},
-        "storages": _storages(old) - _storages(new),
+        "storages": _active_storages(old) - _active_storages(new),
         "names of network cards": {name for _, name in plan.card_names.items() - network.cards(new).items()},
         "interfaces": expected_interfaces(plan) - new.names("interfaces"),
         "addresses": _expected_addresses(plan, new) - _addresses(new),
@@ -46,12 +46,12 @@ def differences(plan: Plan, new: Settings) -> Differences:
         "units": stopped_units(plan, new),
         "kernel arguments": set(plan.kernel_arguments) - set(new.read("provd/cmdline").split()),
         "repository": {str(plan.repositories)} - {"None", str(software.repositories(new))},
-        "packages": [package.name for package in chosen.unmet(present, Course.CARRIED)],
+        "packages": [package.name for package in chosen.unmet(present, PackageOutcome.CARRIED)],
         "holds": chosen.unheld(present),
         "drivers": {driver.name for driver in plan.kept_drivers(new.release)} - built,
         "pinned kernel": {pinned} - {""} if new.lines("provd/kernel") != [pinned] or kernel != pinned else (),
         "files": [f"/{path}" for path in _different_files(plan, new)],
-        f"files to merge with their {BESIDE}": [f"/{path}" for path in plan.conflicts(new)],
+        f"files to merge with their {OLD_SUFFIX}": [f"/{path}" for path in plan.conflicts(new)],
         "not compared": old.names("unread") | new.names("unread"),
     }
     return {kind: sorted(map(one_line, names)) for kind, names in missing.items() if names}
@@ -95,7 +95,7 @@ def expected_interfaces(plan: Plan) -> frozenset[str]:
 
 def _expected_addresses(plan: Plan, new: Settings) -> set[str]:
     """Return the IP addresses that were active on the old system and that its restored network files set."""
-    configured = network.addresses(network.moved(plan.old, new)) if plan.has_network else ()
+    configured = network.addresses(network.with_new_address(plan.old, new)) if plan.has_network else ()
     return {str(address.ip) for address in configured} & _addresses(plan.old)
 
 
@@ -126,7 +126,7 @@ def _data_pools(system: Settings) -> frozenset[str]:
     return data_pools(system) or frozenset()
 
 
-def _storages(system: Settings) -> set[str]:
+def _active_storages(system: Settings) -> set[str]:
     """Return the names of the Proxmox VE storages that are active on a system."""
     return {name for name, _, status in system.rows("provd/storages", 3) if status == "active"}
 

@@ -12,7 +12,7 @@ from attrs import evolve, frozen
 from provd.host_os.config_backup import covered, paths
 from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.tar import is_below
-from provd.host_os.config_backup.unpackaged_files import Found, Kind, is_built_link
+from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, is_built_link
 from provd.host_os.restore import mounts
 from provd.host_os.restore.apt.packages import PINNED_KERNEL
 from provd.host_os.restore.plan import NOT_CHOSEN, TOO_LARGE, Plan
@@ -111,17 +111,17 @@ def files(plan: Plan, release: str) -> Mapping[str, DiskItem]:
     A path that ends with a slash is a whole directory. The most important files get the space in the archive.
     `release` is the Debian release of the new system.
     """
-    present = {path: Found(Kind.FILE, size) for path, size in plan.old.sizes("listed").items()}
-    present |= dict.fromkeys(plan.old.files.keys() - present.keys(), Found(Kind.FILE))
+    present = {path: DiskFile(Kind.FILE, size) for path, size in plan.old.sizes("listed").items()}
+    present |= dict.fromkeys(plan.old.files.keys() - present.keys(), DiskFile(Kind.FILE))
     present |= {path: file for path, file in plan.stock.items() if file.kind is not Kind.DELETED}
-    present |= {path: Found(Kind.FILE, size) for path, size in plan.skipped.items() if path not in present}
+    present |= {path: DiskFile(Kind.FILE, size) for path, size in plan.skipped.items() if path not in present}
     packaged, saved = (
         set(plan.old.lines("provd/packaged")),
         plan.old.sizes("files").keys() | plan.old.files.keys(),
     )
     known = saved | paths.untouched(plan.old)
     items = {
-        path: evolve(_file(plan, release, path, file, is_known=path in known), size=file.size)
+        path: evolve(_classify_file(plan, release, path, file, is_known=path in known), size=file.size)
         for path, file in present.items()
         if path in saved
         or file.kind in (Kind.ORPHANED, Kind.MODIFIED)
@@ -178,7 +178,7 @@ def _by_importance(items: Mapping[str, DiskItem]) -> Sequence[str]:
     return sorted((path for path, item in items.items() if item.fate is Coverage.ARCHIVE), key=rank)
 
 
-def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) -> DiskItem:
+def _classify_file(plan: Plan, release: str, path: str, found: DiskFile, *, is_known: bool) -> DiskItem:
     """Decide what a file is, and whether it is restored, archived or lost, regardless of the archive's size.
 
     `is_known` means that it is among the saved files, or is as the installer left it.
@@ -200,7 +200,7 @@ def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) 
         return DiskItem("files of packages that no source offers", Coverage.ARCHIVE)
     if found.kind is Kind.SPECIAL or is_built_link(path, found):
         return _CACHE
-    if found.kind is not Kind.EMPTY_DIRECTORY and (stored := _stored(plan, path)):
+    if found.kind is not Kind.EMPTY_DIRECTORY and (stored := _classify_storage_file(plan, path)):
         return stored
     if path.startswith(("tmp/", "var/tmp/")) and found.size >= LARGE:
         return DiskItem(DATA, Coverage.ARCHIVE)
@@ -211,7 +211,7 @@ def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) 
     return _OWN if is_own or found.kind is Kind.EMPTY_DIRECTORY else DiskItem(DATA, Coverage.ARCHIVE)
 
 
-def _classify_setting(plan: Plan, release: str, path: str, found: Found) -> DiskItem:
+def _classify_setting(plan: Plan, release: str, path: str, found: DiskFile) -> DiskItem:
     """Classify a file that the plan covers: it is restored, or archived with the reason in its title."""
     topic, obstacle = plan.topics[path], plan.obstacle(path, release)
     if not obstacle:
@@ -231,7 +231,7 @@ def _classify_setting(plan: Plan, release: str, path: str, found: Found) -> Disk
     )
 
 
-def _stored(plan: Plan, path: str) -> DiskItem | None:
+def _classify_storage_file(plan: Plan, path: str) -> DiskItem | None:
     """Classify a guest backup or disk image in the directory of a storage. Returns None for other files."""
     for directory in plan.storage_directories:
         if path.startswith(f"{directory}/dump/"):

@@ -57,7 +57,7 @@ def cards(system: Settings) -> Mapping[str, str]:
     return {mac: name for name, mac in nics if macs.count(mac) == 1}
 
 
-def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
+def with_nics(old: Settings, macs: Mapping[str, str]) -> Settings:
     """Return the old settings adapted to other NICs. `macs` has the MAC address of the NIC for each name.
 
     The addresses in network, udev and link files are replaced. A link file that names a NIC without matching
@@ -79,7 +79,7 @@ def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
     return Settings(entries)
 
 
-def used_cards(system: Settings) -> frozenset[str]:
+def used_nics(system: Settings) -> frozenset[str]:
     """Return the names of the NICs that have an address, or are part of a bridge, bond or VLAN."""
     used: set[str] = set()
     for stanza in stanzas(system):
@@ -145,13 +145,13 @@ def static_address(system: Settings) -> StaticAddress | None:
         return StaticAddress(
             cidr=address,
             gateway=ip_address(gateway),
-            dns=ip_address([*first_name_servers(system), gateway][0]),
+            dns=ip_address([*early_dns_servers(system), gateway][0]),
         )
     except ValueError:
         return None
 
 
-def name_servers(system: Settings, path: str = RESOLV) -> Sequence[str]:
+def dns_servers(system: Settings, path: str = RESOLV) -> Sequence[str]:
     """Return the DNS servers in a system's /etc/resolv.conf, or in another such file."""
     return [server for key, server in system.rows(path, 2) if key == "nameserver"]
 
@@ -166,17 +166,17 @@ def uses_tailscale(system: Settings) -> bool:
 
     Tailscale's login is in /var/lib, and so is not restored.
     """
-    return any(map(_TAILSCALE.fullmatch, name_servers(system)))
+    return any(map(_TAILSCALE.fullmatch, dns_servers(system)))
 
 
-def first_name_servers(system: Settings) -> Sequence[str]:
+def early_dns_servers(system: Settings) -> Sequence[str]:
     """Return the DNS servers that a new system can reach before anything is restored.
 
     With Tailscale, these include the servers that it has replaced.
     """
     every = [
-        *name_servers(system),
-        *(name_servers(system, BEFORE_TAILSCALE) if uses_tailscale(system) else ()),
+        *dns_servers(system),
+        *(dns_servers(system, BEFORE_TAILSCALE) if uses_tailscale(system) else ()),
     ]
     return [server for server in every if not needs_service(system, server)]
 
@@ -189,7 +189,7 @@ def management_ports(system: Settings) -> frozenset[str]:
     )
 
 
-def management_cards(system: Settings) -> frozenset[str]:
+def management_nics(system: Settings) -> frozenset[str]:
     """Return the NICs that carry the management address: those without a VLAN tag, or else those with one."""
     return management_ports(system) or frozenset(uplink.card for uplink in management_uplinks(system, None))
 
@@ -216,7 +216,7 @@ def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[U
     return (address and uplinks_to(system, address)) or frozenset(leased)
 
 
-def moved(old: Settings, new: Settings) -> Settings:
+def with_new_address(old: Settings, new: Settings) -> Settings:
     """Return the old settings with the new system's management address and gateway in place of the old ones.
 
     This changes the network files and /etc/hosts. Nothing changes if the old system had the new IP address

@@ -35,7 +35,7 @@ _NAME_POLICY = ("FROM_DATABASE", "ONBOARD", "SLOT", "PATH")
 
 
 @frozen(kw_only=True)
-class Card:
+class PhysicalNic:
     """A physical Ethernet NIC of a node."""
 
     name: str
@@ -48,7 +48,7 @@ class Card:
         return f"{self.name} ({self.mac}{renamed})"
 
 
-async def read_cards(run: Run) -> Sequence[Card]:
+async def read_nics(run: Run) -> Sequence[PhysicalNic]:
     """Read a host's physical Ethernet NICs, with their names in a new installation.
 
     Raises `ProfileFailed`.
@@ -60,7 +60,7 @@ async def read_cards(run: Run) -> Sequence[Card]:
         udev = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         with suppress(Invalid, KeyError):  # It is no Ethernet NIC.
             name, mac = hardware_name(udev["INTERFACE"]), Mac.parse(udev["MAC"])
-            nics.append(Card(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
+            nics.append(PhysicalNic(name=name, mac=mac, new_name=hardware_name(_new_name(udev))))
     return nics
 
 

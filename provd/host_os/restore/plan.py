@@ -15,13 +15,13 @@ from provd.host_os.config_backup import paths
 from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry, Files, encode, is_below, parents
-from provd.host_os.config_backup.unpackaged_files import Found, Kind, empty_directories, stock
+from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, empty_directories, stock
 from provd.host_os.restore import accounts, interfaces, mounts, network, software
-from provd.host_os.restore.apt.packages import PINNED_KERNEL, Course, Packages, choose
+from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome, Packages, choose
 from provd.host_os.restore.kernel.drivers import Driver, blacklisted, drivers, without_blacklists
 from provd.host_os.restore.mounts import Mount
 
-BESIDE = ".dpkg-old"
+OLD_SUFFIX = ".dpkg-old"
 """The suffix of an old file that is put beside the new one.
 
 Programs that read whole directories ignore it.
@@ -77,7 +77,7 @@ class Plan:
         return {**self.old.sizes("skipped"), **self.old.sizes("damaged")}
 
     @cached_property
-    def stock(self) -> Mapping[str, Found]:
+    def stock(self) -> Mapping[str, DiskFile]:
         """The listed files on the old system disks, mainly those that no package brings back, by path."""
         return stock(self.old)
 
@@ -120,8 +120,8 @@ class Plan:
         """
         chosen = self.packages(release)
         lacks_headers = any(
-            "-headers-" in package.name for package in chosen.on(Course.NO_SOURCE)
-        ) and not any("-headers-" in package.name for package in chosen.on(Course.CARRIED))
+            "-headers-" in package.name for package in chosen.on(PackageOutcome.NO_SOURCE)
+        ) and not any("-headers-" in package.name for package in chosen.on(PackageOutcome.CARRIED))
 
         def comes_back(driver: Driver) -> bool:
             """Whether a driver can be built again, from its package or from its restored source files."""
@@ -152,7 +152,8 @@ class Plan:
         """
         version = "".join(self.old.lines(PINNED_KERNEL)[:1])
         carried = {
-            package.name.removesuffix("-signed") for package in self.packages(release).on(Course.CARRIED)
+            package.name.removesuffix("-signed")
+            for package in self.packages(release).on(PackageOutcome.CARRIED)
         }
         return version if carried & {f"proxmox-kernel-{version}", f"pve-kernel-{version}"} else ""
 
@@ -284,7 +285,7 @@ class Plan:
             return NO_DRIVER
         if (
             path == network.RESOLV
-            and self.has_late_name_server
+            and self.has_late_dns_server
             and (network.uses_tailscale(old) or not self.has_additions)
         ):
             return NO_NAME_SERVER
@@ -311,7 +312,7 @@ class Plan:
 
         It follows these up to `depth` levels.
         """
-        found = self.stock.get(path, Found(Kind.FILE))
+        found = self.stock.get(path, DiskFile(Kind.FILE))
         if found.kind is Kind.LINK and found.package and not self.packages(release).comes_back(found.package):
             return False
         for part in paths.needed_by_unit(self.old, path) if depth else ():
@@ -332,9 +333,9 @@ class Plan:
         )
 
     @property
-    def has_late_name_server(self) -> bool:
+    def has_late_dns_server(self) -> bool:
         """Whether a DNS server of the old system answers only when that system's services run again."""
-        return any(network.needs_service(self.old, server) for server in network.name_servers(self.old))
+        return any(network.needs_service(self.old, server) for server in network.dns_servers(self.old))
 
     def _is_switched(self, path: str) -> bool:
         """Whether the profile's choice of a repository turns a source in this old file on or off."""
@@ -418,9 +419,9 @@ class Plan:
 
         They include the link files for NIC names, merged files, and conflicting files as `*.dpkg-old`.
         """
-        old = network.moved(self.old, new)
+        old = network.with_new_address(self.old, new)
         files = {
-            path + (BESIDE if self._is_conflict(path, new) else ""): old.files[path]
+            path + (OLD_SUFFIX if self._is_conflict(path, new) else ""): old.files[path]
             for path in self._restored_paths(new)
         }
         own_links = {path: entry for path, entry in files.items() if self.topics.get(path) is Topic.CARDS}

@@ -17,10 +17,10 @@ from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.tar import is_below, parents
 from provd.host_os.config_backup.unpackaged_files import Kind
 from provd.host_os.restore import accounts, coverage, interfaces, mounts, network, software
-from provd.host_os.restore.apt.packages import PINNED_KERNEL, Course
+from provd.host_os.restore.apt.packages import PINNED_KERNEL, PackageOutcome
 from provd.host_os.restore.coverage import Coverage, DiskItem
-from provd.host_os.restore.kernel.drivers import cards_of
-from provd.host_os.restore.plan import BESIDE, CONFIGURED, NO_NAME_SERVER, Plan
+from provd.host_os.restore.kernel.drivers import nics_of
+from provd.host_os.restore.plan import CONFIGURED, NO_NAME_SERVER, OLD_SUFFIX, Plan
 
 MOST_SHOWN = 6
 
@@ -98,8 +98,8 @@ def forecast(plan: Plan, release: str) -> Forecast:
     """
     preview = Forecast()
     _add_network(plan, preview)
-    _mounts(plan, preview)
-    _files(plan, release, preview)
+    _add_mounts(plan, preview)
+    _add_files(plan, release, preview)
     _add_software(plan, release, preview)
     _add_packages(plan, release, preview)
     _add_unmeasured(plan, preview)
@@ -167,7 +167,7 @@ def _lost_lines(plan: Plan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[st
                 yield f"{stanza.name}: {key} {value}"
 
 
-def _mounts(plan: Plan, preview: Forecast) -> None:
+def _add_mounts(plan: Plan, preview: Forecast) -> None:
     """Add to the preview which mounts and encrypted volumes are restored or lost, and lost root mount
     options.
     """
@@ -233,7 +233,7 @@ def _by_directory(files: Mapping[str, DiskItem]) -> Mapping[str, DiskItem]:
     return grouped
 
 
-def _files(plan: Plan, release: str, preview: Forecast) -> None:
+def _add_files(plan: Plan, release: str, preview: Forecast) -> None:
     """Add to the preview what becomes of the old files and volumes, and which changes to files are undone."""
     old, files = plan.old, coverage.files(plan, release)
     hidden = covered.sizes(old)
@@ -249,7 +249,7 @@ def _files(plan: Plan, release: str, preview: Forecast) -> None:
         (f"/{path}" for path, reason in obstacles.items() if reason == CONFIGURED),
     )
     if obstacles.get(network.RESOLV) == NO_NAME_SERVER:
-        servers = (server for server in network.name_servers(old) if network.needs_service(old, server))
+        servers = (server for server in network.dns_servers(old) if network.needs_service(old, server))
         _add(preview.lost, LOST_NAME_SERVERS, servers)
 
     def of_kind(kind: Kind) -> list[str]:
@@ -279,7 +279,7 @@ def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
     """Add to the preview which packages are restored or lost, and which change their version or hold."""
     chosen = plan.packages(release)
     used = {name for package in chosen.every.values() for name in package.uses}
-    for course in Course:
+    for course in PackageOutcome:
         # Those that the owner has asked for come first.
         listed = sorted(
             chosen.on(course),
@@ -291,17 +291,19 @@ def _add_packages(plan: Plan, release: str, preview: Forecast) -> None:
         if listed:
             items = preview.comes_back if chosen.comes_back(listed[0].name) else preview.lost
             names = tuple(one_line(str(package)) for package in listed)
-            items.append(Item(course, names, is_usual=course in (Course.BASE, Course.DECIDED)))
+            items.append(
+                Item(course, names, is_usual=course in (PackageOutcome.BASE, PackageOutcome.DECIDED))
+            )
     _add(
         preview.lost,
         "the versions of packages, because apt cannot read its settings",
         plan.old.lines("provd/apt-error"),
     )
-    base = (package.name for package in chosen.on(Course.BASE))
-    _add(preview.changes, f"the {Course.BASE} get the versions of the cluster", base, is_usual=True)
+    base = (package.name for package in chosen.on(PackageOutcome.BASE))
+    _add(preview.changes, f"the {PackageOutcome.BASE} get the versions of the cluster", base, is_usual=True)
     newer = (
         package
-        for package in chosen.on(Course.CARRIED)
+        for package in chosen.on(PackageOutcome.CARRIED)
         if chosen.is_exact and package.offers and package.version not in package.offers
     )
     _add(preview.changes, "packages that come back in another version", map(str, newer))
@@ -340,7 +342,7 @@ def _add_software(plan: Plan, release: str, preview: Forecast) -> None:
     )
     lost = plan.lost_drivers(release)
     _add(preview.comes_back, "drivers", (driver.name for driver in plan.kept_drivers(release)))
-    nics = {driver: sorted(network.used_cards(old).intersection(cards_of(old, driver))) for driver in lost}
+    nics = {driver: sorted(network.used_nics(old).intersection(nics_of(old, driver))) for driver in lost}
     _add(preview.lost, "drivers", (driver.name for driver in lost if not nics[driver]))
     in_use = (f"{driver.name} ({', '.join(nics[driver])})" for driver in lost if nics[driver])
     _add(preview.lost, "drivers of network cards that are in use", in_use, breaks=True)
@@ -364,7 +366,9 @@ def _add_software(plan: Plan, release: str, preview: Forecast) -> None:
         )
     if old.release and release != old.release and not plan.is_clean:
         title = f"Debian {one_line(old.release)} becomes {release}, with its own package sources"
-        preview.changes.append(Item(f"{title}. A changed file that is new too is put beside it as *{BESIDE}"))
+        preview.changes.append(
+            Item(f"{title}. A changed file that is new too is put beside it as *{OLD_SUFFIX}")
+        )
 
 
 def _add_unmeasured(plan: Plan, preview: Forecast) -> None:

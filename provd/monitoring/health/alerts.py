@@ -8,7 +8,7 @@ from attrs import evolve, field, frozen
 from provd.domain.activity import Event
 from provd.domain.alarms import Alarm
 from provd.domain.checks import Check
-from provd.domain.guests.last_guests import whereabouts
+from provd.domain.guests.last_guests import describe_locations
 from provd.domain.health import Contact, NodeState, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
@@ -104,7 +104,7 @@ CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="prov
 CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor")
 
 
-def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
+def host_action(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
     """Return an action that opens the host's page at the anchor `part`, or runs `provd host COMMAND
     HOSTNAME`.
     """
@@ -116,7 +116,9 @@ def on_page(host: Host, label: str, command: str, part: str = "", advice: str = 
     )
 
 
-def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False, warning: str = "") -> Action:
+def offline_action(
+    host: Host | None, reading: Reading, *, was_rescued: bool = False, warning: str = ""
+) -> Action:
     """Return the next step for a node that is not online. A `warning` replaces the advice to start it."""
     action = _next_step(host, reading, was_rescued=was_rescued, may_start=not warning)
     return evolve(action, advice=f"{warning} {action.advice}".strip())
@@ -145,16 +147,16 @@ def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_st
         why = f"`provd host rescue {name} --dry-run` shows what the remaining guests need."
         advice = f"{why} Keep the disks of {name} when you fix or replace it."
         # Those disks may have the only copy of a guest, so the button does not open the dialog that erases.
-        return on_page(host, "Bring the node back", "replace", "#outage", advice)
+        return host_action(host, "Bring the node back", "replace", "#outage", advice)
     else:
         start = f"Start {name}. If it" if may_start else f"If {name}"
         return _rescue(host, f"{start} is dead, rescue its guests now, and replace it later.")
-    return on_page(host, "Replace…", "replace", "#replace", advice)
+    return host_action(host, "Replace…", "replace", "#replace", advice)
 
 
 def _rescue(host: Host, advice: str) -> Action:
     """Return the action that rescues the guests of the host."""
-    return on_page(host, "Rescue its guests…", "rescue", "#rescue", advice)
+    return host_action(host, "Rescue its guests…", "rescue", "#rescue", advice)
 
 
 def with_guests(message: str, reading: Reading) -> str:
@@ -163,7 +165,7 @@ def with_guests(message: str, reading: Reading) -> str:
     A node that is only cut off, or that provd cannot see, may still run its guests.
     """
     is_offline = reading.contact is Contact.OFFLINE
-    return f"{message} {whereabouts(reading.guests)}".rstrip() if is_offline else message
+    return f"{message} {describe_locations(reading.guests)}".rstrip() if is_offline else message
 
 
 def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
@@ -179,7 +181,7 @@ def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
     if dead.host is None or dead.reading.contact is not Contact.OFFLINE or not dead.health.is_trouble:
         return CHECK_CLUSTER
     if dead.reading.is_locked_out:
-        return way_back(dead.host, dead.reading, warning=dead.warning)
+        return offline_action(dead.host, dead.reading, warning=dead.warning)
     if dead.warning:
         return _rescue(dead.host, f"{dead.warning} A rescue can give the quorum back.")
     return _rescue(dead.host, f"Start {dead.name}. If it is dead, a rescue can give the quorum back.")
@@ -238,7 +240,7 @@ def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
         if report.reading.contact is not Contact.ONLINE:  # Its absence is the alert then.
             yield Unseen(name="outdated_move", subject=report.name)
             continue
-        action = on_page(report.host, "Go back to the old disk", "move")
+        action = host_action(report.host, "Go back to the old disk", "move")
         yield Alert(
             name="outdated_move",
             message=f"{report.name} runs again, so its prepared move is outdated.",
@@ -270,9 +272,9 @@ def _of_node(report: NodeReport) -> Alert:
     """
     host, reading, status = report.host, report.reading, report.health.status
     if reading.contact is not Contact.ONLINE:
-        action = way_back(host, reading, was_rescued=report.was_rescued, warning=report.warning)
+        action = offline_action(host, reading, was_rescued=report.was_rescued, warning=report.warning)
     elif status is Status.DEGRADED and host is not None:
-        action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
+        action = host_action(host, "Show the node", "show", advice=REPLACE_DISK)
     else:
         action = CHECK_CLUSTER
     # The watch notifies a node that is missing or degraded.
@@ -300,7 +302,7 @@ def _of_all(reports: Collection[NodeReport]) -> Alert:
     """
     first = max(reports, key=lambda node: node.saved_at.timestamp() if node.saved_at else 0)
     warning = " ".join(node.warning for node in reports if node.warning)
-    action = way_back(first.host, first.reading, warning=warning)
+    action = offline_action(first.host, first.reading, warning=warning)
     if first.reading.contact is Contact.UNKNOWN:
         message = f"provd cannot check the nodes: {first.reading.refusal}."
         return Alert(name=Status.UNKNOWN, message=message, action=action, report=first, event=None)

@@ -15,7 +15,7 @@ from provd.store.recovery import move as moves
 Waiting = Mapping[str, tuple[HostId, Move]]
 
 
-def thought_off(db: Db) -> Waiting:
+def waiting_for_hardware(db: Db) -> Waiting:
     """Return the hosts that should be off because their move waits for new hardware, as ID and move by host
     name.
 

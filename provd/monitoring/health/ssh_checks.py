@@ -50,7 +50,7 @@ Update = Callable[[Reading], Reading]
 
 
 @define(eq=False)
-class NodeVisits:
+class SshChecks:
     """The background jobs that read the pools, the QDevice vote and the boot disks of each node over SSH."""
 
     fleet: Fleet

@@ -18,14 +18,14 @@ from provd.domain.health import Contact, Health, Reading, Status, health_of, los
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.monitoring.health import nodes
-from provd.monitoring.health.alerts import REPLACE_DISK, lacks_only_quorum, way_back, with_guests
+from provd.monitoring.health.alerts import REPLACE_DISK, lacks_only_quorum, offline_action, with_guests
 from provd.monitoring.health.guest_list import GuestList
 from provd.monitoring.health.history import NodeHistory
-from provd.monitoring.health.moves import running_again, thought_off
+from provd.monitoring.health.moves import running_again, waiting_for_hardware
 from provd.monitoring.health.poll import Poll, poll
-from provd.monitoring.health.ssh_checks import NodeVisits, Update
+from provd.monitoring.health.ssh_checks import SshChecks, Update
 from provd.monitoring.health.start_warnings import StartWarnings
-from provd.monitoring.infrastructure_guests.recorder import ServerRecorder
+from provd.monitoring.infrastructure_guests.recorder import InfrastructureRecorder
 from provd.proxmox.admin import LOGIN_SECONDS, ClusterAdmin
 from provd.proxmox.api.client import ClusterStatus
 from provd.proxmox.connection import ClusterConnection
@@ -70,8 +70,8 @@ class NodeWatch:
     monitor: ClusterMonitor
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _last_status: ClusterStatus | None = field(init=False, default=None)
-    visits: NodeVisits = field(init=False)
-    servers: ServerRecorder = field(init=False)
+    visits: SshChecks = field(init=False)
+    servers: InfrastructureRecorder = field(init=False)
     guests: GuestList = field(init=False)
     history: NodeHistory = field(init=False)
     unsaved: str | None = field(init=False, default=None)
@@ -82,8 +82,8 @@ class NodeWatch:
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
-        self.visits = NodeVisits(self.fleet, self.admin, self._current, self._update, self.monitor.hurry)
-        self.servers = ServerRecorder(self.fleet, self.connection, self.admin, self.monitor)
+        self.visits = SshChecks(self.fleet, self.admin, self._current, self._update, self.monitor.hurry)
+        self.servers = InfrastructureRecorder(self.fleet, self.connection, self.admin, self.monitor)
         self.guests = GuestList(self.fleet, self.connection, self.monitor)
         self.history = NodeHistory(self.fleet.store)
         self._warnings = StartWarnings(self.admin)
@@ -226,7 +226,7 @@ class NodeWatch:
             # An operation can end while the answer about its node is on the way.
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
             excused = {name for name, (state, _) in before.items() if state.is_expected_away}
-            moving = self.fleet.store.read_cached(thought_off)
+            moving = self.fleet.store.read_cached(waiting_for_hardware)
             watched = self.fleet.store.read_cached(signs_of_life.watched)
             found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
             if found.best is None and any([await self._accept_certificate(node) for node in found.renewed]):
@@ -305,7 +305,7 @@ class NodeWatch:
             return old
         guests = old.guests
         if survey.guests is not None:
-            guests = last_guests.follow(name, guests, survey.guests, is_online=node.online)
+            guests = last_guests.track_guests(name, guests, survey.guests, is_online=node.online)
         return evolve(old, release=survey.releases.get(node.name, old.release), guests=guests)
 
 
@@ -332,7 +332,11 @@ def _missing_note(host: Host | None, reading: Reading, health: Health, warning: 
     event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
     quorum = "" if reading.quorate else " No node that provd reaches has quorum."
     message = with_guests(health.message, reading)
-    return event, Level.WARNING, f"{message}{quorum} {way_back(host, reading, warning=warning).in_words}"
+    return (
+        event,
+        Level.WARNING,
+        f"{message}{quorum} {offline_action(host, reading, warning=warning).in_words}",
+    )
 
 
 def _after_poll(
@@ -428,7 +432,7 @@ def _shown_change(name: str, old: Reading, new: Reading) -> str:
     if old.pools_at is None and new.pools_at is not None:
         return f"provd has read the pools of {name}."
     if new.contact is Contact.OFFLINE and old.guests != new.guests:
-        return last_guests.whereabouts(new.guests)
+        return last_guests.describe_locations(new.guests)
     if old.qdevice != new.qdevice:
         return f"The vote of the QDevice has changed on {name}."
     return f"The boot disks of {name} have changed." if old.boot_gap != new.boot_gap else ""

@@ -9,7 +9,7 @@ from provd.domain.text.wording import listed
 from provd.monitoring.health.alerts import CHECK_CLUSTER, Alert
 
 
-def of_servers(record: Servers) -> Iterator[Alert]:
+def own_backup_alerts(record: Servers) -> Iterator[Alert]:
     """Yield an alert for each infrastructure guest whose backups can only be read while that guest runs."""
     for guest in record.locked_in:
         advice = (

@@ -7,7 +7,14 @@ from attrs import evolve, frozen
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import Invalid, NotFound
-from provd.domain.guests.infrastructure_guests import HOLD_DATA, Candidate, Correction, Role, Servers, literal
+from provd.domain.guests.infrastructure_guests import (
+    HOLD_DATA,
+    Candidate,
+    Correction,
+    Role,
+    Servers,
+    canonical_ip,
+)
 from provd.proxmox.read import services
 from provd.store.guests import infrastructure_guests, known_guests
 from provd.store.host_changes import Change, Fleet
@@ -75,7 +82,7 @@ def _parse(vmid: int, request: CorrectionRequest, survey: Survey | None) -> Corr
 
     The type of a named storage decides the role. Raises `Invalid`.
     """
-    role, storage, address = request.role, request.storage.strip(), literal(request.address.strip())
+    role, storage, address = request.role, request.storage.strip(), canonical_ip(request.address.strip())
     if request.address and not address:
         raise Invalid("must be an IP address, like 192.168.1.53", "address")
     if request.denied and (storage or address):

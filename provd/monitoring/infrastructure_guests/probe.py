@@ -8,7 +8,7 @@ from urllib.parse import quote
 from attrs import evolve
 
 from provd.domain.cluster.cluster import Guest, Storage
-from provd.domain.guests.infrastructure_guests import Role, Service, literal
+from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
 from provd.host_os.apt.replies import named_facts
 from provd.host_os.restore.mounts import unescape
 from provd.proxmox.api.client import ApiClient
@@ -51,7 +51,9 @@ async def locate(run: Run, node: str, services: Collection[Service]) -> list[Ser
         """Return the service with its resolved addresses, its MAC addresses or else its router, and whether
         it needs DNS.
         """
-        service = evolve(service, resolved=frozenset(map(literal, values("address", service.host))) - {""})
+        service = evolve(
+            service, resolved=frozenset(map(canonical_ip, values("address", service.host))) - {""}
+        )
         macs = frozenset(mac for address in service.addresses for mac in values("mac", address))
         via = "" if macs else min(values("via", service.host), default="")
         return evolve(service, macs=macs, via=via, needs_dns=service.host in facts["dns"])
@@ -71,4 +73,4 @@ async def read_addresses(member: ApiClient, guest: Guest) -> frozenset[str]:
             found += [nic.get(key) for key in ("hardware-address", "hwaddr", "inet", "inet6")]
             found += [entry.get("ip-address") for entry in rows(nic.get("ip-addresses", []), path)]
     texts = [value.lower().partition("/")[0] for value in found if isinstance(value, str)][:MOST_ADDRESSES]
-    return frozenset(literal(text) or text[:17] for text in texts)
+    return frozenset(canonical_ip(text) or text[:17] for text in texts)

@@ -50,7 +50,7 @@ RECORDING = evolve(
 
 
 @define(eq=False)
-class ServerRecorder:
+class InfrastructureRecorder:
     """The background job that finds out which guests the nodes depend on, and saves that."""
 
     fleet: Fleet
@@ -139,7 +139,7 @@ class ServerRecorder:
         if not self.fleet.store.read_cached(operations.active):  # A restore moves a configuration aside.
             record = record.only(present)
         seen = await self._read_services(online, survey.storages, gaps)
-        record = after_visits(record, seen, [node.name for node in survey.cluster.nodes], survey.storages)
+        record = merge_services(record, seen, [node.name for node in survey.cluster.nodes], survey.storages)
         record = await self._with_addresses(record, survey.guests, configs)
         return await _with_backups(record, probe, survey, gaps)
 
@@ -232,7 +232,7 @@ class ServerRecorder:
             await self.fleet.change(write)
 
 
-def after_visits(
+def merge_services(
     record: Servers,
     seen: Mapping[str, Sequence[Service]],
     nodes: Collection[str],

@@ -3,7 +3,7 @@
 import re
 from urllib.parse import SplitResult, parse_qs, urlsplit
 
-from provd.domain.guests.infrastructure_guests import literal
+from provd.domain.guests.infrastructure_guests import canonical_ip
 from provd.domain.text.secrets import Secret
 
 _WITH_SERVER = re.compile(
@@ -29,7 +29,7 @@ def server_in(url: Secret) -> str | None:
         _ = parts.port  # It fails if a slash in the password has made the user look like the server.
     except ValueError:
         return None
-    return literal(host) or (host if re.fullmatch(r"\w[\w.-]*", host) else None)
+    return canonical_ip(host) or (host if re.fullmatch(r"\w[\w.-]*", host) else None)
 
 
 def _has_server(parts: SplitResult, host: str, mode: str) -> bool:
@@ -41,4 +41,4 @@ def _has_server(parts: SplitResult, host: str, mode: str) -> bool:
         return mode.lower() == "private" if mode else has_more or "." in host
     if parts.scheme in ("matrix", "matrixs"):
         return "." in host or bool(parts.password)
-    return bool(_WITH_SERVER.fullmatch(parts.scheme) or literal(host) or _AT_HOME.fullmatch(host))
+    return bool(_WITH_SERVER.fullmatch(parts.scheme) or canonical_ip(host) or _AT_HOME.fullmatch(host))

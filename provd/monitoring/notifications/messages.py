@@ -10,7 +10,7 @@ from provd.domain.activity import Activity, Event
 from provd.domain.notifications import TOPICS, Topic
 from provd.domain.operations import TRAITS, Kind, Operation
 from provd.domain.text.wording import capitalized, duration
-from provd.domain.updates.rollout import ROLLED, title_of
+from provd.domain.updates.rollout import ROLLOUT_KINDS, title_of
 
 MOST_LISTED = 10
 """The most events that one message lists. The others are counted."""
@@ -56,12 +56,12 @@ NODES: Mapping[str, tuple[str, str]] = {
 }
 """What a node is after each of these events, and the kind of its message."""
 
-CONCERNS: Mapping[str, tuple[str, str]] = {
+ALERT_STATES: Mapping[str, tuple[str, str]] = {
     Event.CONCERN_WORSE: ("worse", "warning"),
     Event.CONCERN_ENDED: ("solved", "success"),
 }
 """What an alert is after each of these events, and the kind of its message."""
-_STATES = {**NODES, **CONCERNS}
+_STATES = {**NODES, **ALERT_STATES}
 
 
 @frozen(kw_only=True)
@@ -110,20 +110,20 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     topic = TOPICS[Event(line.event)]
     name = operation.hostname if operation is not None else line.hostname
     text = line.message
-    rolled = next((kind for kind in ROLLED if text.startswith(title_of(kind))), Kind.REBUILD)
+    rolled = next((kind for kind in ROLLOUT_KINDS if text.startswith(title_of(kind))), Kind.REBUILD)
     match topic:
         case _ if line.event in CLUSTER_TITLES:
             title = CLUSTER_TITLES[line.event]
         case _ if line.event in NODES:
             title = f"{name or 'A node'} is {NODES[line.event][0]}"
-        case _ if line.event in CONCERNS:
-            title = f"{name or 'provd'}: a problem is {CONCERNS[line.event][0]}"
+        case _ if line.event in ALERT_STATES:
+            title = f"{name or 'provd'}: a problem is {ALERT_STATES[line.event][0]}"
         case Topic.ATTENTION if line.event == Event.FORECAST_WORSE:
             title = "The recovery forecast has new gaps"
         case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
             title = f"{name} is back on its old kernel"
         case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
-            title = f"The cluster was {ROLLED[rolled]}"
+            title = f"The cluster was {ROLLOUT_KINDS[rolled]}"
         case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
             title = capitalized(f"{title_of(rolled)} is paused")
         case Topic.READY if operation is not None and operation.finished_at is not None:

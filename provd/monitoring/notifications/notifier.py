@@ -173,7 +173,7 @@ class Notifier:
             else:
                 await post(target, f"test_{at.timestamp():.3f}", document)
         if (outbox := self._outboxes.get(name)) is not None and outbox.progress.error:
-            outbox.notice_gap()
+            outbox.check_for_gap()
             await self._note_success(outbox)
         self._works.notify()
 

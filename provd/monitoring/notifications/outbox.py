@@ -10,7 +10,7 @@ from datetime import datetime, timedelta
 from attrs import define, evolve, field, frozen
 
 from provd.domain.activity import Activity, Event, NewActivity
-from provd.domain.notifications import ENDS, TOPICS, Topic, expires
+from provd.domain.notifications import ENDS, TOPICS, Topic, can_become_obsolete
 from provd.monitoring.notifications.messages import MOST_LISTED
 from provd.store import activity
 from provd.store.database import now
@@ -60,7 +60,7 @@ class Outbox:
         read, start, at = self.fleet.store.read, self.progress.last_id, now()
         _, newest = read(activity.bounds)
         rows = read(lambda db: activity.with_events(db, start, events, ROWS_AT_ONCE))
-        self.notice_gap()
+        self.check_for_gap()
         is_behind = self.progress.is_behind
         lines: list[Activity] = []
         expired, last_id, from_memory = 0, start, set(self._from_memory)
@@ -83,7 +83,7 @@ class Outbox:
                 return batch()
             last_id = row.id
             if identity(row) not in from_memory:
-                if at - row.at >= OLDEST and expires(Event(row.event)):
+                if at - row.at >= OLDEST and can_become_obsolete(Event(row.event)):
                     expired, is_behind = expired + 1, True
                 else:
                     lines.append(row)
@@ -111,7 +111,7 @@ class Outbox:
                     lines.append(self.fleet.preview(problem, self._behind_since))
         return batch(is_last=True)
 
-    def notice_gap(self) -> None:
+    def check_for_gap(self) -> None:
         """Mark a failing target as behind if rows that it has not received were pruned from the log."""
         old = self.progress
         if old.error and self.fleet.store.read(lambda db: activity.has_gap(db, old.last_id)):

@@ -123,7 +123,7 @@ class InstallerRequests:
                 )
             raise MachineRefused("no registered host has one of these MACs")
         active = active_host(self._fleet, host.id)
-        if not self._installer_access.has_read(active.operation, authorization):
+        if not self._installer_access.has_iso_token(active.operation, authorization):
             self._refused(host, f"{address} requested an answer file without the token from the ISO")
             raise MachineRefused(f"not the bearer token of operation {active.operation.id}")
         if sender := self.identity.foreign_sender(host, [link.mac for link in machine.links], address):

@@ -19,8 +19,8 @@ from provd.domain.hosts import Host, HostOptions, Mac, parse_hostname
 from provd.domain.lifecycle import Fact, State
 from provd.domain.provisioning.layout import Layout
 from provd.domain.provisioning.profile import Repositories
-from provd.host_os.profile.current_settings import read_present
-from provd.host_os.restore.nics import read_cards
+from provd.host_os.profile.current_settings import read_current_settings
+from provd.host_os.restore.nics import read_nics
 from provd.provisioning.hosts.allocator import Allocator
 from provd.provisioning.hosts.defaults import propose_defaults
 from provd.provisioning.hosts.hardware_history import replace_hardware
@@ -183,11 +183,9 @@ class NodeImporter:
         if running is not None:
             async with self.admin.open_node(node.name) as session:
                 # A hardware report has the names of a new installation.
-                links = tuple(
-                    Link(one.new_name or one.name, one.mac) for one in await read_cards(session.run)
-                )
+                links = tuple(Link(one.new_name or one.name, one.mac) for one in await read_nics(session.run))
                 with suppress(OutsideFailed):
-                    profile = (await read_present(session.run, HostOptions())).options.profile
+                    profile = (await read_current_settings(session.run, HostOptions())).options.profile
                     repositories = profile.repositories if profile is not None else None
         memory = {row.node: row.maxmem >> 20 for row in await read_online_nodes(member)}
         return Found(

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve
 
-from provd.baremetal.installer.first_boot import by_hand_command
+from provd.baremetal.installer.first_boot import manual_install_command
 from provd.baremetal.installer.plan import plan_or_reason
 from provd.cluster.last_node.revival import is_first_node
 from provd.domain.activity import Event, Level
@@ -52,7 +52,7 @@ async def _first_boot(context: Context) -> str:
     ssh, server_type = context.ssh, context.services[HostProfiles].server_types.of(context.host)
     fresh = context.store.read(lambda db: manual_installs.last(db, context.host_id))
     assert fresh is not None
-    command = by_hand_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
+    command = manual_install_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
     done = await evolve(ssh, port=fresh.ssh_port).run_command(context, command)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))

@@ -230,7 +230,7 @@ class Preflight:
             host=host,
             busy=self._refusal() or operations.busy(db, host),
             protected=self._protection.permanent(host),
-            own_guest=self._protection.own_guest_on(host),
+            own_guest=self._protection.own_guest_reason(host),
             own_vmid=own.vmid if (own := self._protection.own_guest.last) else 0,
             own_doubt=self._protection.own_guest.doubt,
             server_type=server_type,

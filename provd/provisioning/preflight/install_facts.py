@@ -15,8 +15,8 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import BadImage, ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.hosts import Host, HostOptions, IPAddress, Mac, StaticAddress
 from provd.domain.text.secrets import Secret
-from provd.host_os.profile.current_settings import read_present
-from provd.host_os.restore.nics import Card, read_cards
+from provd.host_os.profile.current_settings import read_current_settings
+from provd.host_os.restore.nics import PhysicalNic, read_nics
 from provd.provisioning.preflight.trial_download import download_here, download_on_node
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.commands.leave import boot_entry_command
@@ -32,7 +32,7 @@ class InstallFacts:
     """What is wrong with the files of the image, as a sentence."""
     unread: str = ""
     """Why the running member could not be read, although provd has an SSH key."""
-    cards: Sequence[Card] = ()
+    cards: Sequence[PhysicalNic] = ()
     """Of the running member. Empty: unknown."""
     lacks_boot_entry: bool = False
     """It shows no UEFI entry for a network boot with the host's card."""
@@ -82,12 +82,12 @@ class InstallFactsReader:
         self, found: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
     ) -> InstallFacts:
         async with self.admin.open_node(name) as session:
-            cards = await read_cards(session.run)
+            cards = await read_nics(session.run)
             found = evolve(found, cards=cards, unread="" if cards else "it reported no network card")
             if cards and (await session.run(boot_entry_command(mac))).exit_status != 0:
                 found = evolve(found, lacks_boot_entry=True)
             with suppress(ProfileFailed):  # It has no static address.
-                present = await read_present(session.run, HostOptions())
+                present = await read_current_settings(session.run, HostOptions())
                 found = evolve(
                     found, address=present.options.address, management_ports=present.management_ports
                 )

@@ -10,7 +10,7 @@ from itertools import islice
 from attrs import frozen
 
 from provd.baremetal.progress.timeline import MILESTONES
-from provd.baremetal.pxe.boot_progress import BEGINNINGS, Heard, PresentBoot
+from provd.baremetal.pxe.boot_progress import FIRST_HOPS, CurrentBoot, TimedContact
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.lifecycle import State
 from provd.provisioning.progress.usual_times import Usual
@@ -38,8 +38,8 @@ class Evidence:
     usual: Usual | None
     allowed: float
     """Seconds until its deadline."""
-    boot: PresentBoot | None
-    last: Heard | None
+    boot: CurrentBoot | None
+    last: TimedContact | None
     downloading: bool
     hears_dhcp: bool
     """provd answers DHCP. Otherwise it hears only of HTTP requests."""
@@ -54,7 +54,7 @@ class Evidence:
     """What was wrong with the cluster at the last check; empty: nothing."""
 
     @property
-    def heard_since(self) -> Heard | None:
+    def heard_since(self) -> TimedContact | None:
         """The machine's last contact, if the host was in its state by then."""
         return self.last if self.last is not None and self.last.at > self.since else None
 
@@ -62,7 +62,7 @@ class Evidence:
     def restarted_at(self) -> datetime | None:
         """When the machine booted again although its installer had not reported the end."""
         heard = self.heard_since if self.state is State.INSTALLING else None
-        return heard.at if heard is not None and heard.contact.hop in BEGINNINGS else None
+        return heard.at if heard is not None and heard.contact.hop in FIRST_HOPS else None
 
 
 @frozen
@@ -199,7 +199,7 @@ def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
 
 def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
     heard = evidence.heard_since
-    if heard is not None and heard.contact.hop in BEGINNINGS:
+    if heard is not None and heard.contact.hop in FIRST_HOPS:
         yield LikelyCause(
             "The machine booted from the network and was sent to its local disk, which does not start. Check "
             "that the disk is in the firmware's boot order. If UEFI stops there, set the host's option "

@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from attrs import evolve, frozen
 
-from provd.baremetal.pxe.boot_progress import Station
+from provd.baremetal.pxe.boot_progress import BootStep
 from provd.domain.activity import Activity
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import HostId
@@ -54,7 +54,7 @@ TO_THE_INSTALLER = frozenset(WAY[: PLACE[Hop.ANSWER]])
 class Attempt:
     operation: Operation
     """The rebuild, or the rejoin that continued it."""
-    passed: Mapping[Stop, Station]
+    passed: Mapping[Stop, BootStep]
 
     @property
     def reached(self) -> int:
@@ -62,16 +62,16 @@ class Attempt:
         return max((PLACE[stop] for stop in self.passed), default=-1)
 
 
-def passed(lines: Iterable[Activity]) -> dict[Stop, Station]:
+def passed(lines: Iterable[Activity]) -> dict[Stop, BootStep]:
     """`lines` are oldest first. A machine that restarts before it has its answer file starts again."""
-    found: dict[Stop, Station] = {}
+    found: dict[Stop, BootStep] = {}
     for line in lines:
         stop = EVENTS.get(line.event)
         if stop is None or (stop in TO_THE_INSTALLER and Hop.ANSWER in found):
             continue
         if stop in TO_THE_INSTALLER and any(PLACE[one] > PLACE[stop] for one in found):
             found = {}
-        before = found.get(stop, Station(message="", first=line.at, last=line.at, times=0))
+        before = found.get(stop, BootStep(message="", first=line.at, last=line.at, times=0))
         found[stop] = evolve(before, message=line.message, last=line.at, times=before.times + 1)
     return found
 

@@ -8,7 +8,7 @@ from urllib.parse import quote
 from provd.domain.cluster.cluster import Guest
 from provd.proxmox.api.client import ApiClient
 from provd.proxmox.api.responses import NodeRefused, unexpected
-from provd.system.own_machine import hides_cards, own_macs
+from provd.system.own_machine import hides_nics, own_macs
 
 log = logging.getLogger("provd.cluster")
 
@@ -33,7 +33,7 @@ class OwnGuest:
             return ""
         if self.named is not None:
             return f"proxmox.own_guest is {self.named}, but no such guest runs"
-        return "its container hides the network cards of the machine" if hides_cards() else ""
+        return "its container hides the network cards of the machine" if hides_nics() else ""
 
     def recognize(self, guests: Iterable[Guest], macs: Mapping[int, Collection[str]]) -> None:
         """By configurations that were read already, because `update` can be refused or run out of time."""

@@ -6,7 +6,7 @@ from datetime import timedelta
 from provd.domain.hosts import HostId
 from provd.domain.recovery.failback import PendingUndo
 from provd.domain.text.wording import counted
-from provd.monitoring.health.alerts import Alert, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import Alert, Finding, Unseen, host_action
 from provd.store import hosts, operations
 from provd.store.database import Db
 from provd.store.recovery import failback
@@ -26,7 +26,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             yield Alert(
                 name="return",
                 message=" ".join([message, *owed]),
-                action=on_page(host, "Return the guests…", "return", "#return"),
+                action=host_action(host, "Return the guests…", "return", "#return"),
                 host=host,
                 is_urgent=bool(owed),
                 facts=frozenset(map(str, guests)),
@@ -37,7 +37,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
             yield Alert(
                 name="old_volumes",
                 message=f"{name} keeps {counted(len(spares), 'old volume')} until you choose.",
-                action=on_page(host, "Choose…", "volumes", "#return"),
+                action=host_action(host, "Choose…", "volumes", "#return"),
                 host=host,
                 facts=frozenset(one.volume.name for one in spares),
                 can_accept=True,

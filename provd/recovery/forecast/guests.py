@@ -79,7 +79,7 @@ class Ways:
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
-            if guest.is_in_hands_of_ha and row.source is Source.REPLICA:
+            if guest.is_managed_by_ha and row.source is Source.REPLICA:
                 self._taken_by_ha.add(row.vmid)
             for_copies = missing_room(facts, stored, guest.backup, row.target, row.storages)
             shortages = filter(None, (for_copies, await uncompressed.missing(stored, row)))
@@ -155,7 +155,7 @@ class Ways:
 
 def after_ha(row: PlannedGuest, guest: GuestCondition) -> PlannedGuest:
     """HA starts the replica before anybody can restore a newer backup."""
-    if row.target and guest.is_in_hands_of_ha and guest.replica and not guest.replica_lacks:
+    if row.target and guest.is_managed_by_ha and guest.replica and not guest.replica_lacks:
         return evolve(row, source=Source.REPLICA, target=guest.replica.node, storages={})
     return row
 

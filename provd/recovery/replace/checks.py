@@ -14,13 +14,13 @@ from provd.domain.baremetal.hardware import Disk
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.config_backup import OUTDATED_AFTER
-from provd.domain.cluster.quorum import regain_command
+from provd.domain.cluster.quorum import regain_quorum_command
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import Form, family, form_of
 from provd.domain.disks.recognition import is_called, stable_name
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskList, DiskSelection
-from provd.domain.recovery.forecast.words import ask_forecast
+from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.move import prepare_again
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.domain.text.wording import capitalized, duration
@@ -48,7 +48,7 @@ def old_system(facts: ReplacementFacts) -> Check | None:
     if facts.newcomer.lookup.is_only_node(facts.name):
         message = f"{facts.name} is online in the cluster."
         return impossible(
-            OLD_SYSTEM, message, advice=f"{reinstall_only_node(facts.name)} {ask_forecast(facts.name)}"
+            OLD_SYSTEM, message, advice=f"{reinstall_only_node(facts.name)} {forecast_hint(facts.name)}"
         )
     is_off, is_other = facts.declared_off, facts.candidate is not None
     check = is_dead(facts.name, facts.member, facts.life, declared_off=is_off, other_machine=is_other)
@@ -145,7 +145,7 @@ def _others_must_go(name: str, cluster: Cluster) -> bool:
 
 def _start_or_remove(name: str, cluster: Cluster) -> str:
     """Each removal restores the configured votes, so the quorum may only last after the last one."""
-    regain = regain_command(cluster)
+    regain = regain_quorum_command(cluster)
     removals = [f"pvecm delnode {one}" for one in cluster.offline]
     afterwards = "one node after the other"
     if cluster.qdevice_votes:
@@ -251,7 +251,7 @@ def cards(facts: ReplacementFacts) -> Check | None:
         else "Inspect the machine first, or enter the addresses of its network cards."
     )
     configured = None if isinstance(newcomer.plan, str) or newcomer.onto else newcomer.plan.management_nic
-    ports = sorted(network.management_cards(facts.old) & {one.name for one in facts.old_cards})
+    ports = sorted(network.management_nics(facts.old) & {one.name for one in facts.old_cards})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
         if newcomer.onto is not None:
@@ -263,7 +263,7 @@ def cards(facts: ReplacementFacts) -> Check | None:
         return blocked(
             "cards", message, mapping, "Choose another mapping, or let it boot from another network card."
         )
-    if missing := sorted(network.used_cards(facts.old) - facts.cards.keys()):
+    if missing := sorted(network.used_nics(facts.old) - facts.cards.keys()):
         message = f"No network card takes the name {listed(missing)}, which the network of {facts.name} uses."
         return blocked("cards", message, mapping, advice)
     if configured and carriers:

@@ -22,7 +22,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
 from provd.domain.lifecycle import State
 from provd.domain.provisioning.restore import Restore
-from provd.domain.recovery.replace import check_cards, propose_cards
+from provd.domain.recovery.replace import check_nic_mapping, propose_nic_mapping
 from provd.host_os.config_backup.diff_versions import machine_of
 from provd.host_os.config_backup.read_node import SystemReader
 from provd.host_os.config_backup.saved_system import Settings
@@ -123,7 +123,7 @@ class ReplacementReader:
         if snapshot is not None and old is not None:
             macs = {name: str(mac) for name, mac in cards.items()}
             restore = request.restore or (snapshot.facts.restore if snapshot.pinned else Restore.EVERYTHING)
-            mapped = old if candidate is None else network.with_cards(old, macs)
+            mapped = old if candidate is None else network.with_nics(old, macs)
             links = facts.member.links if facts.member is not None else snapshot.facts.membership.links
             plan = evolve(self.old_system.plan(new_host, mapped, restore, archive_room=0), is_saved=True)
             restoration = Restoration(
@@ -270,7 +270,7 @@ def _candidate_of(
     machine = target.system.machine
     found = {one.mac: find_candidate(db, host, one.mac) for one in machine.links}
     saved = {name: Mac(mac) for mac, name in network.cards(old).items()} if old else {}
-    used = [saved[name] for name in saved.keys() & network.used_cards(old)] if old else []
+    used = [saved[name] for name in saved.keys() & network.used_nics(old)] if old else []
     is_other = compare(identities.get(db, host.id).known, machine) is Match.OTHER
     if all(map(machine.has, (host.mac, *used))) and not is_other and request.cards in (None, saved):
         return None
@@ -285,14 +285,14 @@ def _cards(
         return {one.name: one.mac for one in old_cards}
     seen = candidate.inspected.links if candidate.inspected is not None else None
     if request.cards is not None:
-        check_cards(request.cards, old_cards, seen)
+        check_nic_mapping(request.cards, old_cards, seen)
         return request.cards
     if old is None:
         return {}
     # The installer sets the address up on the boot card, so that takes the name that had the address.
-    used = network.used_cards(old)
-    boot = Link(min(network.management_cards(old) & used or used, default=""), candidate.mac)
-    return propose_cards(old_cards, used, seen or [boot], boot)
+    used = network.used_nics(old)
+    boot = Link(min(network.management_nics(old) & used or used, default=""), candidate.mac)
+    return propose_nic_mapping(old_cards, used, seen or [boot], boot)
 
 
 def as_member(options: HostOptions) -> HostOptions:

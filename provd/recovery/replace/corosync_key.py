@@ -14,7 +14,7 @@ from importlib.resources import files
 import trio
 
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.cluster.quorum import regain_command
+from provd.domain.cluster.quorum import regain_quorum_command
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.admin import ClusterAdmin
@@ -65,7 +65,7 @@ class KeyUnchanged(ClusterFailed):
 
 def reload_command(cluster: Cluster) -> str:
     """Build the command that makes corosync load its key without losing the quorum."""
-    return shell(_RELOAD, *(regain_command(cluster).split() if cluster.spare_votes() < 0 else ()))
+    return shell(_RELOAD, *(regain_quorum_command(cluster).split() if cluster.spare_votes() < 0 else ()))
 
 
 async def renew_key(

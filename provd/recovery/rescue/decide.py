@@ -14,7 +14,7 @@ from provd.domain.errors import Invalid
 from provd.domain.guests.infrastructure_guests import Proof, Role
 from provd.domain.guests.migration import Affinity, Migration, Needs
 from provd.domain.guests.recovery_options import GuestCondition
-from provd.domain.recovery.forecast.words import ask_forecast
+from provd.domain.recovery.forecast.words import forecast_hint
 from provd.domain.recovery.rescue import PlannedGuest, RescuePlan, RescueRequest, Source, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
@@ -38,7 +38,7 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
             plan, checks=(impossible("cluster", "provd cannot read the cluster.", cluster, advice),)
         )
     if facts.node in facts.survivors:
-        advice = f"If its guests do not run, see `provd host guests {name}`. {ask_forecast(name)}"
+        advice = f"If its guests do not run, see `provd host guests {name}`. {forecast_hint(name)}"
         return evolve(
             plan, checks=(impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice=advice),)
         )
@@ -228,7 +228,7 @@ def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence
 
 def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
     """Return why HA would not recover it on some nodes. It follows priorities, not free memory."""
-    if not (guest.is_whole and guest.is_in_hands_of_ha) or guest.has_moved:
+    if not (guest.is_whole and guest.is_managed_by_ha) or guest.has_moved:
         return {}
     highest = max(map(rules.priority, nodes), default=0)
     preferred = [node for node in nodes if rules.priority(node) == highest]
@@ -253,7 +253,7 @@ def _migration(one: _Candidate, rules: Affinity) -> Migration:
         turn=(
             not one.affected.has_its_room,
             not one.starts,
-            not (guest.is_whole and guest.is_in_hands_of_ha),  # HA takes its room without asking.
+            not (guest.is_whole and guest.is_managed_by_ha),  # HA takes its room without asking.
             not roles,
             one.depth,
             min(roles, default=0),

@@ -37,7 +37,7 @@ def settled(one: AffectedGuest, request: RescueRequest) -> PlannedGuest | None:
     if guest.is_node_online and not (needs_start if guest.is_whole else one.task or guest.ha_state):
         return _row(one, Verdict.DONE, f"It is on {guest.node}.")
     if one.vmid in request.leave_out:
-        return _row(one, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_in_hands_of_ha else "")
+        return _row(one, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_managed_by_ha else "")
     if guest.has_moved and not guest.is_node_online:
         advice = f"Start that node, or run `provd host rescue {guest.node.lower()}`. {MAY_STAY_OFF}."
         return _row(one, Verdict.CANNOT_COME, f"It is on {guest.node}, which is offline too.", advice)
@@ -68,7 +68,7 @@ def without_place(facts: RescueFacts, one: AffectedGuest, place: Placement) -> P
             f"in the dialog, or with `--overcommit {one.vmid}`."
         )
     message = f"No node can take it: {place.reason}."
-    if one.guest.is_in_hands_of_ha:
+    if one.guest.is_managed_by_ha:
         message += " HA still tries to recover it, even on a node that is too small."
     return _row(one, Verdict.CANNOT_COME, message, advice)
 
@@ -107,7 +107,7 @@ def placed(
     copy, verdict = option.copy, Verdict.COMES
     if option.needs_consent or any(it.verdict is Verdict.NEEDS_CONSENT for it in servers):
         verdict = Verdict.NEEDS_CONSENT
-    elif one.guest.is_in_hands_of_ha and one.guest.is_whole and not option.losses:
+    elif one.guest.is_managed_by_ha and one.guest.is_whole and not option.losses:
         verdict = Verdict.BY_HA  # Even a CD image counts here, because HA does not eject it.
     notes = [*_about_guest(one.guest, servers), *_about_copy(facts, one, option, place)]
     if place.shortages:
@@ -130,7 +130,7 @@ def placed(
 def _about_guest(guest: GuestCondition, servers: Sequence[PlannedGuest]) -> Iterator[str]:
     if jobs := dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME):
         yield f"It is {' and '.join(jobs)}."
-    if guest.is_in_hands_of_ha and not guest.has_moved:
+    if guest.is_managed_by_ha and not guest.has_moved:
         yield "provd waits for HA, which can choose another node."
     holders = {one.vmid for one in (*guest.disks_wait_for, *guest.backups_wait_for) if one.role in HOLD_DATA}
     for server in (one for one in servers if one.vmid in holders):

@@ -5,7 +5,7 @@ import trio
 from provd.cluster.dead_node.is_dead import is_dead
 from provd.cluster.dead_node.power_check import OldMachines, votes_to_lower
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.quorum import after_restart
+from provd.domain.cluster.quorum import reboot_warning
 from provd.domain.errors import ClusterFailed
 from provd.operations.context import Context
 from provd.recovery.rescue.quorum import quorum_for_rescue
@@ -41,5 +41,5 @@ async def lower_votes(context: Context, *, declared_off: bool) -> None:
     if waiting.cancelled_caught:
         message = "The cluster has no quorum although its expected votes were lowered."
         raise ClusterFailed(message, advice=["Look at `pvecm status` on a node that runs."])
-    message = f"the cluster has quorum without {node}, with lowered votes. {after_restart(cluster)}"
+    message = f"the cluster has quorum without {node}, with lowered votes. {reboot_warning(cluster)}"
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)

@@ -7,7 +7,7 @@ from attrs import evolve
 from provd.cluster.dead_node.power_check import votes_to_lower
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.cluster.quorum import RESET_VOTES, after_restart, regain_command
+from provd.domain.cluster.quorum import RESET_VOTES, reboot_warning, regain_quorum_command
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.provisioning.preflight.facts import listed
 from provd.recovery.replace.checks import QUORUM, has_quorum
@@ -29,7 +29,7 @@ def quorum_for_rescue(name: str, cluster: Cluster, *, may_lower: bool, conf: str
     if not cluster.qdevice_votes and re.search(r"(?m)^\s*device\s*\{", conf):
         # corosync-qdevice exits when a node gets more than one vote, and then the API shows no QDevice.
         cluster = evolve(cluster, qdevice_votes=1, qdevice_online=False)
-    risks = f"{after_restart(cluster)} {_second_quorum(cluster)}".rstrip()
+    risks = f"{reboot_warning(cluster)} {_second_quorum(cluster)}".rstrip()
     if cluster.quorate:
         if cluster.qdevice_votes:
             risks += (
@@ -50,7 +50,7 @@ def _by_hand(name: str, cluster: Cluster) -> str:
     return (
         f"Bring {listed(others) or 'more votes'} back. {MAY_STAY_OFF}. "
         "If the votes cannot come back, switch "
-        f"{listed(cluster.offline)} off, run `{regain_command(cluster)}` on a node that runs, and start the "
+        f"{listed(cluster.offline)} off, run `{regain_quorum_command(cluster)}` on a node that runs, and start the "
         "rescue again. HA may then start guests of the offline nodes. Read `provd manual rescue` first."
     )
 

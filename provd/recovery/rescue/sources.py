@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.dead_node.boot_disk import boot_disk
 from provd.domain.guests.infrastructure_guests import Server
-from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, restoration
+from provd.domain.guests.recovery_options import Backup, GuestCondition, Place, split_volumes
 from provd.domain.recovery.rescue import Source
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
@@ -70,7 +70,7 @@ def _is_enough(copy: Copy, one: AffectedGuest, at: datetime) -> bool:
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh
     # HA moves a guest to its replica before the server is back.
-    is_as_good = (is_fresh or guest.is_in_hands_of_ha) and set(copy.lacks).isdisjoint(backed_up(one.stored))
+    is_as_good = (is_fresh or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(backed_up(one.stored))
     return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
@@ -93,7 +93,7 @@ def _later(
 
 
 def _restore(guest: GuestCondition, nodes: Collection[str]) -> Iterator[Copy]:
-    work = restoration(guest, elsewhere=True)
+    work = split_volumes(guest, elsewhere=True)
     if work.restored and not work.doubtful:
         yield Copy(source=Source.BACKUP, restored=work.restored, lacks=work.lacking, nodes=nodes)
 

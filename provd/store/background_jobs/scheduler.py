@@ -6,7 +6,7 @@ from functools import partial
 import trio
 
 from provd.domain.background_jobs import due_in
-from provd.domain.errors import ProvdError, leaves_of
+from provd.domain.errors import ProvdError, flatten_errors
 from provd.domain.text.wording import duration
 from provd.store.background import keep_running, report_failure
 from provd.store.background_jobs.registry import ScheduledJob
@@ -92,7 +92,7 @@ async def _attempt(
         try:
             error = await work() or ""
         except* ProvdError as group:
-            error = str(leaves_of(group)[0]) or "it failed"
+            error = str(flatten_errors(group)[0]) or "it failed"
         except* Exception as group:
             error = report_failure(fleet, f"the duty {job.name}", group)
     if not error or scheduled_job.is_owed(subject):

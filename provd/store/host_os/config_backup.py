@@ -8,7 +8,7 @@ from datetime import datetime
 import cattrs
 
 from provd.domain.background_jobs import Record
-from provd.domain.cluster.config_backup import SAVING, ConfigBackup, NodeFacts
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, NodeFacts
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
@@ -165,7 +165,7 @@ def history_by_host(db: Db) -> dict[str, list[ConfigBackup]]:
 def last_attempt(db: Db, host_id: HostId) -> Record | None:
     """At its last success, the host was as in its newest regular snapshot."""
     row = db.execute("SELECT hostname FROM hosts WHERE id = ?", (host_id,)).fetchone()
-    return records.find(db, (SAVING.name, row["hostname"])) if row is not None else None
+    return records.find(db, (CONFIG_BACKUP_JOB.name, row["hostname"])) if row is not None else None
 
 
 def taken_by(db: Db, operation_id: OperationId) -> ConfigBackup | None:

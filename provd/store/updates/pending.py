@@ -55,7 +55,7 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     """No-op if the host was removed meanwhile."""
     found = report.updates if isinstance(report.updates, str) else asdict(report.updates)
-    hindered = report.hindered_after(report_of(db, host_id))
+    hindered = report.blocked_duration_after(report_of(db, host_id))
     db.execute(
         """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)
            SELECT id, ?, ?, ? FROM hosts WHERE id = ?

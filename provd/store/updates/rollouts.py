@@ -11,7 +11,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind
 from provd.domain.provisioning.restore import Restore
-from provd.domain.updates.rollout import ROLLED, Pause, Rollout, RolloutNode, Window
+from provd.domain.updates.rollout import ROLLOUT_KINDS, Pause, Rollout, RolloutNode, Window
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines, safeguards
 from provd.store.database import Db, moment, optional_moment, timestamp
@@ -74,7 +74,7 @@ def start(
 def require_none(db: Db) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
-        raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
+        raise Conflict(f"the cluster is being {ROLLOUT_KINDS[former.kind]} already")
 
 
 def latest(db: Db) -> Rollout | None:

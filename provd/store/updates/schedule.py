@@ -6,7 +6,7 @@ from datetime import datetime
 from provd.domain.errors import Conflict
 from provd.domain.operations import Operation
 from provd.domain.updates.rollout import Window
-from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension
+from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension_reason
 from provd.store import operations
 from provd.store.database import Db, moment, timestamp
 
@@ -101,7 +101,7 @@ def failures(db: Db) -> list[Operation]:
 
 def require_no_failure(db: Db) -> None:
     """For a run that has begun. Raises `Conflict`."""
-    if why := suspension(failures(db)):
+    if why := suspension_reason(failures(db)):
         raise Conflict(why)
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from provd.baremetal.pxe.boot_progress import Heard
+from provd.baremetal.pxe.boot_progress import TimedContact
 from provd.domain.baremetal.hardware import Disk, Link
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.hosts import Host, Mac, OperationId
@@ -112,7 +112,7 @@ def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -
             yield _row(None, "not seen", one["title"], "")
 
 
-def contacts(heard: Sequence[Heard]) -> Iterator[str]:
+def contacts(heard: Sequence[TimedContact]) -> Iterator[str]:
     for one in heard:
         yield _row(rfc3339(one.at), one.contact.address, TITLES[one.contact.hop], one.contact.message)
 

@@ -8,7 +8,7 @@ from typing import TypeVar
 from attrs import frozen
 
 from provd.admin.doctor.doctor import Report
-from provd.baremetal.pxe.boot_progress import Heard
+from provd.baremetal.pxe.boot_progress import TimedContact
 from provd.config.provisioning import Config
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.checks import most_urgent_first, summary
@@ -35,7 +35,7 @@ class Daemon:
 
     survey: Survey | None
     expected_hops: tuple[Hop, ...]
-    contacts: Callable[[Mac], Sequence[Heard]]
+    contacts: Callable[[Mac], Sequence[TimedContact]]
     secrets: Callable[[Operation | None], Iterable[Secret]]
 
 

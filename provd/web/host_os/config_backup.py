@@ -5,7 +5,7 @@ from typing import TypedDict
 
 from quart import Blueprint
 
-from provd.domain.cluster.config_backup import SAVING
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.proxmox.admin import NO_KEY
@@ -51,7 +51,7 @@ class SavedSnapshotList(TypedDict):
 
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
     read = parts.store.read
-    attempt = parts.fleet.background_jobs.record(SAVING, host.hostname)
+    attempt = parts.fleet.background_jobs.record(CONFIG_BACKUP_JOB, host.hostname)
     paused = read(lambda db: parts.host_os.config_backups.obstacle(db, host))
     return {
         "snapshots": [

@@ -9,7 +9,7 @@ from quart import Blueprint, Response, request
 from provd.domain.errors import NotFound, StoreError
 from provd.domain.hosts import Host, HostId
 from provd.domain.text.file_names import unescaped
-from provd.host_os.config_backup.browsing import find, naming_damage, sources
+from provd.host_os.config_backup.browsing import explain_read_errors, find, sources
 from provd.host_os.config_backup.reading import SavedFiles
 from provd.web.daemon_parts import Parts
 from provd.web.downloads import streamed
@@ -102,7 +102,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         found = await find(files, sources(files, host, source), unescaped(path))
         saved, item = found.saved, found.item
         name = re.sub(r"[^A-Za-z0-9.+-]", "_", item.path.rpartition("/")[2] or host.hostname)[-200:]
-        with naming_damage(saved):
+        with explain_read_errors(saved):
             await files.verify(saved, item.path)
         if item.file is None:
             return streamed(

@@ -119,7 +119,7 @@ def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
             allowed=allowed,
             boot=parts.baremetal.trail.boot_of(host.mac),
             last=parts.baremetal.trail.last_of(host.mac),
-            downloading=parts.baremetal.downloads.is_reading(host.id),
+            downloading=parts.baremetal.downloads.is_downloading(host.id),
             hears_dhcp=parts.config.pxe.enabled,
             own_images=not parts.config.proxmox.installer_url,
             left_alone=host.options.discovery is Discovery.OFF,

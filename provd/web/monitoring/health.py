@@ -8,20 +8,20 @@ from typing import TypedDict
 from attrs import frozen
 from quart import Blueprint, g
 
-from provd.admin.self_backup.alerts import of_copies
+from provd.admin.self_backup.alerts import backup_alerts
 from provd.domain.alarms import Acceptance
 from provd.domain.checks import Check, Result, warning
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.monitoring.health import alerts
-from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, on_page
+from provd.monitoring.health.alerts import CHECK_PROVD, Action, Alert, Finding, Unseen, host_action
 from provd.monitoring.health.boot_disks import of_boot_disks
 from provd.monitoring.health.clock import of_clock
 from provd.monitoring.health.collect import search
 from provd.monitoring.health.overdue import of_background_jobs, of_maintenance, of_operations
 from provd.monitoring.health.qdevice import of_qdevice
-from provd.monitoring.infrastructure_guests.alerts import of_servers
+from provd.monitoring.infrastructure_guests.alerts import own_backup_alerts
 from provd.provisioning.rebuild.steps.join import MARK_AS_READY, cannot_be_added_again
 from provd.recovery.failback.alerts import of_rescued
 from provd.store import hosts, operations, unfinished_steps
@@ -139,7 +139,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: alerts.of_nodes(reports.values()),
         lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
         lambda _: of_boot_disks(reports.values()),
-        lambda _: of_servers(parts.proxmox.connection.servers),
+        lambda _: own_backup_alerts(parts.proxmox.connection.servers),
         lambda _: of_updates(reports.values()),
         lambda _: of_support(reports.values(), now()),
         lambda _: _of_hosts(parts),
@@ -149,7 +149,7 @@ def findings_of(parts: Parts) -> list[Finding]:
         lambda _: of_maintenance(reports.values(), now()),
         lambda _: _of_own_data(parts),
         lambda _: of_clock(readiness.clock(parts), is_compared=is_compared),
-        lambda _: of_copies(parts.admin.self_backup),
+        lambda _: backup_alerts(parts.admin.self_backup),
         lambda others: of_background_jobs(
             parts.fleet.background_jobs.standings(), read(hosts.everyone), others
         ),
@@ -200,7 +200,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
             yield parts.store.read(partial(_failed, host=host))
         elif attention == "leftovers":
             message = parts.store.read(partial(_what_is_left, host=host))
-            action = on_page(host, "See what is left", "unfinished", "#leftovers")
+            action = host_action(host, "See what is left", "unfinished", "#leftovers")
             yield Alert(name="leftovers", message=message, action=action, host=host, grace=_TO_FINISH)
         if operation is not None or attention in ("failed", "maintenance"):
             yield from (Unseen(name=name, subject=host.hostname) for name in ("leftovers", "guests"))
@@ -208,7 +208,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
             message = (
                 f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
             )
-            action = on_page(host, "Show the guests", "guests", "#guest-tasks")
+            action = host_action(host, "Show the guests", "guests", "#guest-tasks")
             yield Alert(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
 
 
@@ -249,15 +249,15 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
 def _failed(db: Db, host: Host) -> Alert:
     kind = operations.last_kind(db, host.id)
     message = f"The last operation of {host.hostname} did not finish."
-    action = on_page(host, "See why", "show")
+    action = host_action(host, "See why", "show")
     if kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
-        action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
+        action = host_action(host, "Replace…", "replace", "#replace", "Its page says why.")
     elif kind is Kind.ADD and host.retry_until is None:
         advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
         if cannot_be_added_again(db, host.id):
             advice = MARK_AS_READY
-        action = on_page(host, "See why", "show", advice=advice)
+        action = host_action(host, "See why", "show", advice=advice)
     return Alert(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
 

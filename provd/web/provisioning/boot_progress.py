@@ -12,7 +12,7 @@ from attrs import evolve
 from quart import Blueprint, Response
 
 from provd.baremetal.images.downloads import Progress
-from provd.baremetal.pxe.boot_progress import ORDER, BootTrail, Heard, Missing, PresentBoot, Station
+from provd.baremetal.pxe.boot_progress import ORDER, BootStep, BootTrail, CurrentBoot, Missing, TimedContact
 from provd.baremetal.pxe.capture import PacketRecorder
 from provd.domain.baremetal.machine_contacts import Hop
 from provd.domain.errors import NotFound
@@ -158,7 +158,7 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
 
 
 def stations_of_attempt(
-    attempt: Attempt, boot: PresentBoot | None, expected: tuple[Hop, ...], *, waits: bool
+    attempt: Attempt, boot: CurrentBoot | None, expected: tuple[Hop, ...], *, waits: bool
 ) -> list[StationView]:
     """All steps of an attempt, from its log. `boot` may know how often a step was repeated.
 
@@ -182,14 +182,14 @@ def stations_of_attempt(
     return found
 
 
-def _counted(logged: Station, seen: Station | None) -> Station:
+def _counted(logged: BootStep, seen: BootStep | None) -> BootStep:
     """The log omits quick repetitions. The trail counts them, if it is of the same boot."""
     if seen is None or seen.first - logged.last > SAME_STEP or logged.first - seen.last > SAME_STEP:
         return logged
     return evolve(logged, first=seen.first, last=seen.last, times=max(logged.times, seen.times))
 
 
-def stations(boot: PresentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
+def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
     """The steps of `boot`, and those of `expected` that follow."""
     passed = boot.stations if boot is not None else {}
     reached = ORDER[boot.latest] if boot is not None else -1
@@ -212,7 +212,7 @@ def stations(boot: PresentBoot | None, expected: tuple[Hop, ...]) -> list[Statio
 def station(
     stop: Stop,
     place: Place,
-    passed: Station | None = None,
+    passed: BootStep | None = None,
     *,
     message: str = "",
     due_at: datetime | None = None,
@@ -233,7 +233,7 @@ def _why(place: Place, missing: Missing | None) -> str:
     return missing.message if missing is not None and place == "missing" else ""
 
 
-def contact_view(heard: Heard) -> ContactView:
+def contact_view(heard: TimedContact) -> ContactView:
     return {
         "at": rfc3339(heard.at),
         "hop": heard.contact.hop,

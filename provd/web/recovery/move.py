@@ -9,7 +9,7 @@ from provd.domain.checks import CheckView, Result, checks_view
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
-from provd.domain.recovery.move import next_steps, prepare_again, way_back
+from provd.domain.recovery.move import cancel_move_advice, next_steps, prepare_again
 from provd.provisioning.preflight.view import ForecastView, forecast_view
 from provd.recovery.move.start import MoveRequest
 from provd.store.cluster import maintenance
@@ -90,7 +90,7 @@ def blueprint(parts: Parts) -> Blueprint:
             "message": report.message,
             "checks": checks_view(report.checks),
             "forecast": forecast_view(lists, report) if (lists := facts.restoration.forecast) else None,
-            "way_back": way_back(report.hostname),
+            "way_back": cancel_move_advice(report.hostname),
         }
         if wants_fragment():
             return fragment("cluster/update-checks.html", checked=[view], kind=Kind.MOVE)

@@ -106,7 +106,7 @@ class ReplacementView(TypedDict):
 
 
 def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFacts) -> ReplacementView:
-    used = network.used_cards(facts.old) if facts.old is not None else frozenset()
+    used = network.used_nics(facts.old) if facts.old is not None else frozenset()
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
     is_alive = facts.life.answers or (facts.member is not None and facts.member.online)

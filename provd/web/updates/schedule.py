@@ -8,7 +8,7 @@ from quart import Blueprint, g
 from provd.domain.errors import Conflict
 from provd.domain.hosts import OperationId
 from provd.domain.text.wording import capitalized
-from provd.domain.updates.schedule import RunResult, Schedule, Week, Weekday, suspension
+from provd.domain.updates.schedule import RunResult, Schedule, Week, Weekday, suspension_reason
 from provd.store.database import Db, now
 from provd.store.updates import schedule as stored
 from provd.system.time_zone import zone_named
@@ -126,7 +126,7 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
             "restart_hosts": schedule.restart_hosts,
         }
         if failures := stored.failures(db):
-            reason = f"{capitalized(suspension(failures))}."
+            reason = f"{capitalized(suspension_reason(failures))}."
             status["suspended"] = {"reason": reason, "operation_ids": [one.id for one in failures]}
         else:
             opens_at, closes_at = rfc3339(opening.opens_at), rfc3339(opening.closes_at)

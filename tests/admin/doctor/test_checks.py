@@ -104,7 +104,7 @@ def judged(*servers: tuple[str, Sequence[Offer]]) -> list[Check]:
         Server(source=IPv4Address(source), mac="aa:bb:cc:dd:ee:ff", offers=offers)
         for source, offers in servers
     ]
-    return list(dhcp.judge(heard, [OURS], SUBNET, "eth0"))
+    return list(dhcp.check_replies(heard, [OURS], SUBNET, "eth0"))
 
 
 def test_a_plain_dhcp_server_is_ok() -> None:
@@ -219,12 +219,12 @@ def test_a_port_used_by_an_unknown_process() -> None:
     """Without root, provd's own process can be invisible, so this is not an error."""
     port = Port(transport=Transport.UDP, address="0.0.0.0", number=67, purpose="DHCP")
     hidden = [Holder(name="a process that this user may not see", pid=None)]
-    assert port_checks.judge_holders(port, hidden, (), certain=True).result is Result.WARNING
+    assert port_checks.check_holders(port, hidden, (), certain=True).result is Result.WARNING
     assert (
-        port_checks.judge_holders(port, [Holder(name="dnsmasq", pid=7)], (), certain=False).result
+        port_checks.check_holders(port, [Holder(name="dnsmasq", pid=7)], (), certain=False).result
         is Result.WARNING
     )
-    assert port_checks.judge_holders(port, [], (), certain=False).result is Result.OK
+    assert port_checks.check_holders(port, [], (), certain=False).result is Result.OK
 
 
 def test_finds_provd_by_its_lock(tmp_path: Path) -> None:
@@ -250,7 +250,7 @@ def test_checks_the_capabilities_of_the_process() -> None:
     ) as process:
         finding = port_checks.check_privileges(process.pid, "it", [67, 69])
         process.communicate(b"\n")
-    if port_checks.lowest_free_port() > 69:
+    if port_checks.first_unprivileged_port() > 69:
         assert finding.result is Result.BLOCKED
         assert "67, 69" in finding.message
         assert "AmbientCapabilities=CAP_NET_BIND_SERVICE" in finding.advice
@@ -366,9 +366,9 @@ async def test_an_unresolvable_public_url_is_a_problem() -> None:
 
 def test_warns_about_names_and_https_in_the_public_url() -> None:
     """They work in browsers, but often not in firmware."""
-    names = list(addresses.judge_url("k", "https://provd.lan", "provd.lan", ["192.168.1.10"]))
+    names = list(addresses.url_warnings("k", "https://provd.lan", "provd.lan", ["192.168.1.10"]))
     assert results(names) == [Result.WARNING, Result.WARNING]
-    assert list(addresses.judge_url("k", "http://192.168.1.10", "192.168.1.10", ["192.168.1.10"])) == []
+    assert list(addresses.url_warnings("k", "http://192.168.1.10", "192.168.1.10", ["192.168.1.10"])) == []
 
 
 @pytest.mark.parametrize(
@@ -377,7 +377,7 @@ def test_warns_about_names_and_https_in_the_public_url() -> None:
 )
 def test_warns_about_clock_differences(seconds: float, result: Result) -> None:
     """In both directions."""
-    assert addresses.judge_clock(seconds, "10.0.0.5").result is result
+    assert addresses.check_clock_difference(seconds, "10.0.0.5").result is result
 
 
 async def test_compares_time_and_certificate_with_a_member(tmp_path: Path) -> None:

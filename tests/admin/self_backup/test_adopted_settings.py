@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from provd.admin.self_backup.prepare_restore import Adoption
+from provd.admin.self_backup.prepare_restore import UnpackedBackup
 from provd.admin.settings import sealing
 from provd.store.admin import settings
 from provd.store.database import open_store
@@ -19,7 +19,7 @@ async def test_the_guest_of_the_former_provd_is_not_taken_for_its_own(tmp_path, 
     def recover(db):
         for key, value in {"proxmox.own_guest": 100, "proxmox.sign_in": False}.items():
             settings.put(db, sealing.seal_setting(key, value, seal))
-        Adoption._adopt_settings(adoption, db, seal, {})
+        UnpackedBackup._adopt_settings(adoption, db, seal, {})
         return sealing.open_settings(settings.everything(db), seal)
 
     with open_store(tmp_path / "provd.db") as store:

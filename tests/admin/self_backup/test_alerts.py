@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve
 
 from monitoring.health.test_alerting import lab as lab
-from provd.admin.self_backup.alerts import of_copies
+from provd.admin.self_backup.alerts import backup_alerts
 from provd.admin.self_backup.file_format import file_name
 from provd.admin.self_backup.jobs import COPY_DIRECTORY
 from provd.admin.self_backup.parts import Recovery
@@ -33,12 +33,12 @@ from provd.store.database import now, open_store
 )
 def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
     parts = recovery_with(tmp_path, days, place, is_outdated)
-    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Alert)} == expected
+    assert {one.id: one.event for one in backup_alerts(parts) if isinstance(one, Alert)} == expected
 
 
 async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, mock_clock):
     async def told(**place):
-        return await lab.lasts(*of_copies(recovery_with(tmp_path, 1, place)), minutes=45)
+        return await lab.lasts(*backup_alerts(recovery_with(tmp_path, 1, place)), minutes=45)
 
     assert await told(problem="full") == [Event.CONCERN_BEGAN]
     assert await told(problem="off", is_offline=True) == []
@@ -62,7 +62,7 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
 @pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])
 def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, failing, is_shown):
     for days in (1, 3):
-        others = list(of_copies(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
+        others = list(backup_alerts(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
         assert failing in others[0].message
         late = JobStatus(
             job=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE

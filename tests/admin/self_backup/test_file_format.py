@@ -73,5 +73,5 @@ def test_the_script_of_the_manual_reads_a_copy(tmp_path):
 def test_only_its_own_old_copies_are_outdated():
     own = [file_name(AT + timedelta(days=day), "aaaaaaaa") for day in range(5)]
     names = [*own, file_name(AT, "bbbbbbbb"), "notes-aaaaaaaa.copy"]
-    assert file_format.outdated(names, own[4], AT) == own[:2]
-    assert file_format.outdated(names, own[4], AT + timedelta(days=4)) == own[:4]
+    assert file_format.obsolete_files(names, own[4], AT) == own[:2]
+    assert file_format.obsolete_files(names, own[4], AT + timedelta(days=4)) == own[:4]

@@ -8,8 +8,8 @@ import pytest
 
 from provd.admin.self_backup import history
 from provd.admin.self_backup.distribute import Survey
-from provd.admin.self_backup.file_format import HEAD, file_name, is_copy
-from provd.admin.self_backup.history import ANYWHERE, History, discard_newer, holds_back, remember
+from provd.admin.self_backup.file_format import HEAD, file_name, is_backup_name
+from provd.admin.self_backup.history import ANYWHERE, History, blocks_new_backups, discard_newer, remember
 from provd.store.admin import self_backup
 from provd.store.database import migrate, migrations, open_store, timestamp
 
@@ -42,7 +42,7 @@ async def test_a_copy_of_a_lost_state_is_noticed_and_kept(store, day):
 
 
 async def test_giving_up_copies_from_the_future_includes_their_predecessors(store):
-    assert holds_back((await after(store, named(0), newer={"pve1": [named(400)]})).state)
+    assert blocks_new_backups((await after(store, named(0), newer={"pve1": [named(400)]})).state)
     await store.write(discard_newer)
     known = await after(store)
     assert (known.state.is_outdated, known.state.named_at) == (False, AT + timedelta(days=400))
@@ -58,8 +58,8 @@ async def test_names_do_not_pile_up_and_forgotten_ones_stay_its_own(store, monke
     monkeypatch.setattr(history, "REMEMBERED", 3)
     own = [f"provd-20251231T000000Z-{OWNER}.copy", *(named(day) for day in range(9))]
     known = await after(store, *own[1:])
-    assert (len(known.known), known.own(filter(is_copy, own), "pve1")) == (3, own)
-    assert not is_copy(f"provd-20259931T000000Z-{OWNER}.copy")
+    assert (len(known.known), known.own(filter(is_backup_name, own), "pve1")) == (3, own)
+    assert not is_backup_name(f"provd-20259931T000000Z-{OWNER}.copy")
 
 
 async def test_holders_stay_unless_provd_runs_there(store):

@@ -25,7 +25,7 @@ def test_the_next_start_finishes_it(tmp_path, monkeypatch, moves, key, stays):
         (tmp_path / name).write_text("present")
     (prepared / "provd.db").write_text("copy")
     (prepared / "sealing.key").write_text(key)
-    swap.decide(prepared, kept)
+    swap.commit(prepared, kept)
     allowed, replace = iter(range(moves)), Path.replace
 
     def replace_or_stop(source, target):

@@ -151,18 +151,18 @@ def test_the_token_in_the_iso_proves_the_download(house: World) -> None:
     _, one = house.armed(1, image)
     _, two = house.armed(2, image)
     header = f"Bearer {house.answer_token(one).reveal()}"
-    assert house.installer_access.has_read(one, header)
+    assert house.installer_access.has_iso_token(one, header)
     for other in (None, "", header[:-1], header.lower().upper(), "Bearer provd:"):
-        assert not house.installer_access.has_read(one, other)
-    assert not house.installer_access.has_read(two, header)
+        assert not house.installer_access.has_iso_token(one, other)
+    assert not house.installer_access.has_iso_token(two, header)
 
 
 def test_installers_before_9_2_need_no_token(house: World) -> None:
     """PVE 9.1 cannot send a token. Installers from another web server have none either."""
     _, old = house.armed(1, house.image("pve-9.1", "9.1-2"))
     _, elsewhere = house.armed(2, None)
-    assert house.installer_access.has_read(old, None)
-    assert house.installer_access.has_read(elsewhere, None)
+    assert house.installer_access.has_iso_token(old, None)
+    assert house.installer_access.has_iso_token(elsewhere, None)
 
 
 @pytest.mark.parametrize("state", State)

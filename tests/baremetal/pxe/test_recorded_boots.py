@@ -12,7 +12,7 @@ from baremetal.pxe.dhcp.client import Captured, all_captures, captured
 from baremetal.pxe.dhcp.reply_checker import check_reply
 from provd.baremetal.pxe.boot_policy import Policy
 from provd.baremetal.pxe.dhcp.packet import build, parse
-from provd.baremetal.pxe.dhcp.proxy import Answer, Arrival, DhcpPort, Directions, Ports, decide
+from provd.baremetal.pxe.dhcp.proxy import Answer, Arrival, BootLocations, DhcpPort, Ports, decide
 from provd.baremetal.pxe.tftp.options import Bounds, negotiate
 from provd.baremetal.pxe.tftp.packet import build_oack, parse_request
 from provd.config.provisioning import Unknown
@@ -31,7 +31,7 @@ BUILDS = {
     Architecture.BIOS: "undionly.kpxe",
     Architecture.ARM64: "ipxe-arm64.efi",
 }
-DIRECTIONS = Directions(
+DIRECTIONS = BootLocations(
     loader_for=lambda firmware, wanted: wanted or BUILDS.get(firmware.architecture),
     loader_url=lambda address, name: f"http://{address}:8080/boot/{name}",
     script_url=lambda address, mac: f"http://{address}:8080/ipxe/{str(mac).replace(':', '-')}",

@@ -9,7 +9,7 @@ import click
 import pytest
 import trio
 
-from provd.cli.client import Client, problem_of
+from provd.cli.client import Client, error_of_response
 from provd.cli.hosts import file
 from provd.cli.output import read_password
 from provd.config.provisioning import load_config
@@ -50,7 +50,9 @@ def apply(parts, tmp_path):
             response = trio.from_thread.run(partial(api.post, path, json=body, query_string=query))
             found = trio.from_thread.run(response.get_json)
             if response.status_code != 200:
-                raise problem_of(response.status_code, response.content_type, json.dumps(found).encode())
+                raise error_of_response(
+                    response.status_code, response.content_type, json.dumps(found).encode()
+                )
             return found
 
     async def apply(text):

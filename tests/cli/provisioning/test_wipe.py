@@ -4,7 +4,7 @@ import pytest
 
 from provd.cli.client import Json
 from provd.cli.errors import WrongUse
-from provd.cli.provisioning.wipe import choose
+from provd.cli.provisioning.wipe import choose_disks
 
 
 def disk(key: str, state: str, *, usb: bool = False) -> Json:
@@ -15,8 +15,8 @@ def test_kept_disks_are_only_selected_by_name() -> None:
     """Those are USB drives, and disks that were left out before."""
     new, backup = disk("NEW", "undecided"), disk("BACKUP", "kept")
     known = [disk("SYS", "waiting"), backup, new, disk("GONE", "missing")]
-    assert choose([*known, disk("STICK", "undecided", usb=True)], ()) == [known[0], new]
-    assert choose(known, ("/dev/backup", "SYS")) == known[:2]
+    assert choose_disks([*known, disk("STICK", "undecided", usb=True)], ()) == [known[0], new]
+    assert choose_disks(known, ("/dev/backup", "SYS")) == known[:2]
     for unknown in ("GONE", "sda"):
         with pytest.raises(WrongUse, match="Known disks: SYS, BACKUP, NEW"):
-            choose(known, (unknown,))
+            choose_disks(known, (unknown,))

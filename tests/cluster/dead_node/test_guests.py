@@ -12,7 +12,7 @@ from provd.cluster.dead_node.guests import RecoveryReader, read_recoveries
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
 from provd.domain.errors import SshFailed
 from provd.domain.guests.guest_orders import finding_of
-from provd.domain.guests.recovery_options import better_replica, restoration
+from provd.domain.guests.recovery_options import better_replica, split_volumes
 from provd.proxmox.read import probe
 from provd.proxmox.read.probe import ClusterView
 from provisioning.preflight.test_checks import SURVEY, cluster
@@ -235,7 +235,7 @@ async def test_a_guest_with_a_disk_left_keeps_it(lab, disk):
     found = await lab.fate(f"{VM}scsi1: {disk}\n")
     assert (found.fate, found.backup.holds, found.guest.backup_lacks) == ("backup", {"scsi0"}, ())
     assert "restores scsi0 and keeps scsi1" in found.message
-    assert restoration(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
+    assert split_volumes(found.guest, elsewhere=True).lacking == (("scsi1",) if "tank" in disk else ())
 
 
 async def test_a_disk_that_may_have_survived_is_not_replaced_by_its_backup(lab):
@@ -245,14 +245,14 @@ async def test_a_disk_that_may_have_survived_is_not_replaced_by_its_backup(lab):
     lab.has("local-lvm")
     assert (await lab.fate(config)).backup is None
     lab.has("tank")
-    assert restoration((await lab.fate(config)).guest).restored == ("scsi0", "scsi1")
+    assert split_volumes((await lab.fate(config)).guest).restored == ("scsi0", "scsi1")
 
 
 async def test_a_volume_with_its_name_on_the_target_of_a_restore_is_not_its_own(lab):
     lab.backup(1, SAVED)
     lab.has("local-lvm", "vm-100-disk-0")
     found = await lab.fate(f"lock: create\n{VM}scsi1: nas:vm-100-disk-0\n", node="pve1")
-    split = restoration(found.guest, elsewhere=True)
+    split = split_volumes(found.guest, elsewhere=True)
     assert (found.guest.is_whole, split.restored, split.kept) == (False, ("scsi0",), ("scsi1",))
 
 
@@ -330,7 +330,7 @@ async def test_a_container_keeps_its_bind_mounts(lab, in_backup):
     lab.has("local-lvm")
     lab.nodes["pve3"].put("tank/photos/a", "x")
     found = await lab.fate(f"{container}mp0: /tank/photos,mp=/data\n", kind="lxc")
-    assert restoration(found.guest).kept == ("mp0",)
+    assert split_volumes(found.guest).kept == ("mp0",)
 
 
 @pytest.mark.parametrize("has_backup", [True, False])

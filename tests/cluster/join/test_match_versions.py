@@ -40,7 +40,7 @@ async def context(parts, tmp_path):
 
 async def test_a_retry_refuses_unfinished_packages_and_then_prepares_the_restart(context, monkeypatch):
     node, build = context.machine, AsyncMock(return_value="")
-    monkeypatch.setattr(match_versions.drivers, "build_or_stay", build)
+    monkeypatch.setattr(match_versions.drivers, "build_or_pin", build)
     await context.mark_unfinished(MATCH.name, match_versions.UNFINISHED)
     node.put(f"boot/vmlinuz-{packages.NEW_KERNEL}", "")
     node.program("dpkg", "echo ' pve-qemu-kvm  Full virtualization'\n")
@@ -106,7 +106,7 @@ async def test_the_network_cards_are_secured_before_the_restart(context, monkeyp
     async def restart(*_):
         await context.report(set_up.Event.HOST_RESTARTED, "restarting")
 
-    monkeypatch.setattr(set_up, "keep_cards", AsyncMock(return_value="removed a blacklist"))
+    monkeypatch.setattr(set_up, "keep_nic_drivers", AsyncMock(return_value="removed a blacklist"))
     monkeypatch.setattr(set_up.first_boot, "restart_if_needed", restart)
     await set_up.RESTART.do(context)
     assert context.log().splitlines()[:2] == ["restarting", "removed a blacklist"]

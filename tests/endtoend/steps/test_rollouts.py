@@ -18,7 +18,7 @@ from endtoend.steps.test_faults import check_promises
 from endtoend.updates.small_clusters import SHUT_DOWN
 from endtoend.world import open_world, patch_daemons
 from provd.domain.operations import Kind
-from provd.domain.updates.rollout import ROLLED
+from provd.domain.updates.rollout import ROLLOUT_KINDS
 from provd.operation_registry import KINDS
 from simulator.simulation import SEED
 
@@ -33,7 +33,7 @@ REQUESTS = {
 
 
 def cases():
-    for kind in ROLLED:
+    for kind in ROLLOUT_KINDS:
         random = Random(f"{kind} {SEED}")
         names = [name for name in KINDS[kind].steps if name not in ROLLOUTS[kind].lacks]
         every = [(name, fault, random.choice(["before", "after"])) for name in names for fault in FAULTS]

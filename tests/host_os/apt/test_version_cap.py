@@ -66,7 +66,9 @@ async def plan_with_ceiling(node, wanted):
     await node.run(commands.read_command(refresh=True))
     own = parse_installed(await node.run(installed_command()))
     offers = version_cap.parse_offers((await node.run(version_cap.offers_command(wanted))).stdout)
-    await node.run(version_cap.write_command(), version_cap.ceiling(wanted, offers, own.sources).encode())
+    await node.run(
+        version_cap.write_command(), version_cap.cap_preferences(wanted, offers, own.sources).encode()
+    )
     return own, offers, parse_updates(await node.run(commands.read_command(refresh=False, limited=True)))
 
 
@@ -111,7 +113,7 @@ def test_a_pinned_machine_type_needs_its_qemu_and_its_revision(machine, qemu_ser
 
 def test_the_headers_stop_at_the_version_of_their_kernel():
     offers = version_cap.Offers({"proxmox-kernel-7.0": ["7.0.8-1", "7.0.6-1"]}, frozenset())
-    assert version_cap.ceiling({"proxmox-kernel-7.0": "7.0.6-1"}, offers, {}) == (
+    assert version_cap.cap_preferences({"proxmox-kernel-7.0": "7.0.6-1"}, offers, {}) == (
         "Package: proxmox-kernel-7.0 proxmox-headers-7.0\nPin: version 7.0.8-1\nPin-Priority: -1\n\n"
     )
 

@@ -17,7 +17,7 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.host_os.config_backup import archives as module
 from provd.host_os.config_backup import covered, transfer, unpackaged_files
-from provd.host_os.config_backup.cleanup import Upkeep, confirmed_time
+from provd.host_os.config_backup.cleanup import SavedFilesCleanup, confirmed_time
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.spool import CHUNK
 from provd.host_os.restore.coverage import Selection
@@ -106,7 +106,7 @@ async def test_files_beneath_a_mount_are_archived_beside_those_on_it(member, mon
     monkeypatch.setattr(
         ParamikoSession, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data)
     )
-    taken = await member.take(tree, "mnt/my %nas/", apart=unpackaged_files.apart_from_trees(system))
+    taken = await member.take(tree, "mnt/my %nas/", apart=unpackaged_files.separately_listed_paths(system))
     found = {path: one.content for path, one in (await member.entries(taken)).items() if not one.is_directory}
     assert found == {f"{tree}notes": b"beneath", "mnt/my %nas/notes": b"on\n"}
     with pytest.raises(ProfileFailed, match="mount"):
@@ -257,7 +257,7 @@ async def test_archives_are_deleted_with_their_host(member, nursery):
     member.put("a", b"text")
     await member.take("a")
     doubt = AsyncMock(return_value="no node answers")
-    clean, _ = Upkeep(parts.host_os.system_reader.snapshots, member.archives, doubt).scheduled_jobs
+    clean, _ = SavedFilesCleanup(parts.host_os.system_reader.snapshots, member.archives, doubt).scheduled_jobs
     parts.fleet.background_jobs.add(clean)
     nursery.start_soon(run_background_job, parts.fleet, clean)
     await trio.testing.wait_all_tasks_blocked()

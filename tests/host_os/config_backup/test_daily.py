@@ -10,7 +10,7 @@ from provd.admin.doctor.sealed_values import SealedValues
 from provd.domain.activity import Event
 from provd.domain.background_jobs import due_in
 from provd.domain.checks import Result
-from provd.domain.cluster.config_backup import OUTDATED_AFTER, SAVING, NodeFacts
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, OUTDATED_AFTER, NodeFacts
 from provd.domain.errors import Conflict, SshFailed
 from provd.domain.health import Contact, NodeState, Reading
 from provd.domain.lifecycle import State
@@ -67,9 +67,9 @@ class Member:
 
     def is_due(self):
         background_jobs = self.parts.fleet.background_jobs
-        [one] = background_jobs.standings_of(SAVING)
-        is_wanted = background_jobs.scheduled_jobs[SAVING.name].is_wanted(one.subject, one.record)
-        return not one.deferral and (is_wanted or not due_in(SAVING, one.record, now()))
+        [one] = background_jobs.standings_of(CONFIG_BACKUP_JOB)
+        is_wanted = background_jobs.scheduled_jobs[CONFIG_BACKUP_JOB.name].is_wanted(one.subject, one.record)
+        return not one.deferral and (is_wanted or not due_in(CONFIG_BACKUP_JOB, one.record, now()))
 
     async def replacement(self, **request):
         return await self.parts.recovery.replace_starter.reader.collect(
@@ -254,7 +254,7 @@ async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member
     await member.take()
     newest, older = member.history()
     later = newest.taken_at + HOUR
-    await parts.fleet.background_jobs.report(SAVING, member.host.hostname, began=later)
+    await parts.fleet.background_jobs.report(CONFIG_BACKUP_JOB, member.host.hostname, began=later)
     status = parts.store.read(
         lambda db: nodes._report(db, NodeState(name="pve1", reading=Reading()), member.host)
     )

@@ -7,11 +7,11 @@ import trio
 from attrs import evolve
 
 from install_plan import PLAN
-from provd.baremetal.installer.first_boot import by_hand_command
+from provd.baremetal.installer.first_boot import manual_install_command
 from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import Mac, StaticAddress
 from provd.host_os.restore import actions, network
-from provd.host_os.restore.nics import Card
+from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.manual_install.adapt.address import set_address
 from provd.provisioning.manual_install.adapt.nics import name_cards, other_names
 from provd.provisioning.manual_install.adapt.system import set_clock, set_name
@@ -122,7 +122,7 @@ async def test_the_clock_of_provd_alone_turns_no_clock_back(fresh):
 
 async def test_the_port_opens_and_the_boot_entry_of_the_old_disk_stays(fresh):
     fresh.program("efibootmgr")
-    assert (await fresh.run(by_hand_command(gpu=False, ssh_port=2222))).exit_status == 0
+    assert (await fresh.run(manual_install_command(gpu=False, ssh_port=2222))).exit_status == 0
     assert fresh.read("etc/ssh/sshd_config.d/provd-port.conf") == "Port 22\nPort 2222\n"
     assert fresh.calls() == ["systemctl reload-or-restart ssh"]
 
@@ -155,5 +155,5 @@ async def test_each_card_ends_with_one_pin(old, fresh):
 
 @pytest.mark.parametrize(("used", "name"), [((), "nic0"), (("nic0",), "nic0"), (("eno1",), "eno1")])
 def test_a_new_node_keeps_its_pins_unless_the_profile_has_other_names(used, name):
-    card = Card(name="nic0", mac=Mac.parse("02:00:00:00:00:01"), new_name="eno1")
+    card = PhysicalNic(name="nic0", mac=Mac.parse("02:00:00:00:00:01"), new_name="eno1")
     assert other_names([card], {}, used) == {str(card.mac): name}

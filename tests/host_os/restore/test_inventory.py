@@ -14,7 +14,7 @@ from provd.host_os.config_backup.collect import read_settings
 from provd.host_os.profile.steps import steps_of
 from provd.host_os.restore import actions, coverage, network
 from provd.host_os.restore.kernel import drivers
-from provd.host_os.restore.kernel.next_boot import keep_cards, keep_names
+from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_names
 from provd.host_os.restore.preview import NO_ROOM, ONLY_SAVED, forecast
 
 BLACKLIST = "etc/modprobe.d/realtek.conf"
@@ -60,7 +60,7 @@ async def test_one_large_file_does_not_cost_its_directory(old):
     plan = await old.plan(archive_room=1 << 20)
     wanted = coverage.to_archive(plan)
     assert (wanted.promised[0], wanted.unarchived) == ("opt/app/", {"opt/app/image"})
-    assert (unpackaged_files.apart_from_trees(plan.old), "var/tmp/thesis" in wanted.usual) == (
+    assert (unpackaged_files.separately_listed_paths(plan.old), "var/tmp/thesis" in wanted.usual) == (
         ["opt/app/image"],
         True,
     )
@@ -205,7 +205,9 @@ async def test_files_beneath_a_mount_are_archived_as_far_as_they_fit(old):
     assert names(found.lost)[f"{coverage.COVERED}, {NO_ROOM}"] == ("/mnt/nas/dump/vm.vma",)
     wanted, tree = coverage.to_archive(plan), "run/provd-hidden/mnt/nas.hidden/"
     assert tree in wanted.promised
-    assert unpackaged_files.apart_from_trees(plan.old) == [*wanted.unarchived] == [f"{tree}dump/vm.vma"]
+    assert (
+        unpackaged_files.separately_listed_paths(plan.old) == [*wanted.unarchived] == [f"{tree}dump/vm.vma"]
+    )
 
 
 def builder(paths):
@@ -309,9 +311,9 @@ async def test_a_kernel_without_the_driver_is_not_started(new):
     new.put("usr/local/lib/modprobe.d/own.conf", "blacklist r8169\n")
     new.program("proxmox-boot-tool")
     with pytest.raises(ProfileFailed, match="would still have no driver"):
-        await keep_cards(new.run)
+        await keep_nic_drivers(new.run)
     new.program("proxmox-boot-tool", PIN)
-    said = await keep_cards(new.run)
+    said = await keep_nic_drivers(new.run)
     assert "7.0.2-1-pve has no driver for eno1" in said
     assert said.endswith("turned off /usr/local/lib/modprobe.d/own.conf")
     calls = [one for one in new.calls() if "boot-tool" in one]
@@ -324,7 +326,7 @@ async def test_a_kernel_argument_is_removed_from_the_file_that_has_it(new):
     new.put("etc/default/grub", 'GRUB_CMDLINE_LINUX="module_blacklist=r8169"\n')
     new.program("update-grub")
     new.put("etc/kernel/cmdline", "root=ZFS=rpool module_blacklist=r8169 nosmt\n")
-    await keep_cards(new.run)
+    await keep_nic_drivers(new.run)
     assert new.read("etc/default/grub") == 'GRUB_CMDLINE_LINUX=""\n'
     assert new.read("etc/kernel/cmdline") == "root=ZFS=rpool nosmt\n"
 
@@ -333,7 +335,7 @@ async def test_a_kernel_argument_is_removed_from_the_file_that_has_it(new):
 async def test_the_cards_keep_their_names_in_another_kernel(new, is_new):
     with_driver(new, "r8169", "up")
     new.put(f"boot/vmlinuz-{'7.0.2-1-pve' if is_new else KERNEL}", "")
-    await keep_names(new.run)
+    await pin_nic_names(new.run)
     links = [file.read_text() for file in new.root.glob("usr/local/lib/systemd/network/*")]
     assert links == ["[Match]\nMACAddress=02:00:00:00:00:01\nType=ether\n\n[Link]\nName=eno1\n"] * is_new
 
@@ -345,7 +347,7 @@ async def test_a_card_that_modprobe_does_not_know_needs_its_present_driver(new, 
     new.add(BLACKLIST, "blacklist r8169\n")
     for program, body in {"modprobe": "exit 1", "modinfo": modinfo, "proxmox-boot-tool": PIN}.items():
         new.program(program, body)
-    assert done in await keep_cards(new.run)
+    assert done in await keep_nic_drivers(new.run)
 
 
 @pytest.mark.parametrize("builds", [False, True])
@@ -353,7 +355,7 @@ async def test_an_update_builds_the_drivers_or_keeps_the_running_kernel(realtek,
     realtek.put("boot/vmlinuz-7.0.2-1-pve", "")
     realtek.program("proxmox-boot-tool")
     realtek.program("dkms", builder(BUILT).replace(KERNEL, "7.0.2-1-pve") if builds else "exit 1")
-    assert await drivers.build_or_stay(realtek.run, KERNEL) == ("" if builds else "r8125/9.0")
+    assert await drivers.build_or_pin(realtek.run, KERNEL) == ("" if builds else "r8125/9.0")
     assert (f"proxmox-boot-tool kernel pin {KERNEL}" in realtek.calls()) != builds
 
 
@@ -363,7 +365,7 @@ async def test_an_alias_for_a_module_that_was_not_built_is_set_aside(new):
     new.add(BLACKLIST, "alias\tpci:v10EC*\tr8168\n")
     new.program("modprobe", 'case "$*" in --config*) echo r8169;; *) echo r8168;; esac')
     new.program("modinfo", "exit 1")
-    assert f"turned off /{BLACKLIST}" in await keep_cards(new.run)
+    assert f"turned off /{BLACKLIST}" in await keep_nic_drivers(new.run)
 
 
 async def test_a_module_that_was_built_by_hand_costs_no_other_blacklist(old, new):

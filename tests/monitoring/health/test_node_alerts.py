@@ -26,7 +26,7 @@ def after(answers, hours=6):
     last = None
     for number, answer in enumerate(answers):
         new = UpdateReport(at=AT + timedelta(hours=hours * number), updates=answer)
-        last = evolve(new, hindered_for=new.hindered_after(last))
+        last = evolve(new, hindered_for=new.blocked_duration_after(last))
     return kinds(of_updates([report("pve1", last), report("pve2", last)]))
 
 

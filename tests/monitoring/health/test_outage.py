@@ -5,7 +5,7 @@ from attrs import evolve
 
 from monitoring.health import reports
 from provd.domain.cluster.cluster import Guest
-from provd.domain.guests.last_guests import follow, whereabouts
+from provd.domain.guests.last_guests import describe_locations, track_guests
 from provd.domain.health import Contact, QDevice, Vote
 from provd.domain.lifecycle import State
 from provd.monitoring.health.alerts import Alert, of_nodes
@@ -26,7 +26,7 @@ ALIVE = [
     guest(102, status="stopped", template=True),
     guest(103, "pve1", "running"),
 ]
-BEFORE = follow("pve2", (), ALIVE, is_online=True)
+BEFORE = track_guests("pve2", (), ALIVE, is_online=True)
 
 
 @pytest.mark.parametrize(
@@ -40,11 +40,11 @@ BEFORE = follow("pve2", (), ALIVE, is_online=True)
     ],
 )
 def test_guests_keep_their_names_and_count_as_down_until_they_run(guests, expected):
-    assert whereabouts(follow("pve2", BEFORE, guests, is_online=False)) == expected
+    assert describe_locations(track_guests("pve2", BEFORE, guests, is_online=False)) == expected
 
 
 def test_a_running_node_forgets_a_guest_that_has_left():
-    assert follow("pve2", BEFORE, [guest(101, "pve1", "running")], is_online=True) == ()
+    assert track_guests("pve2", BEFORE, [guest(101, "pve1", "running")], is_online=True) == ()
 
 
 def commands(*nodes):

@@ -16,7 +16,7 @@ from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.guests.infrastructure_guests import Candidate, Correction, Role, Server, Servers, Service
 from provd.monitoring.infrastructure_guests.probe import read_addresses, read_services
-from provd.monitoring.infrastructure_guests.recorder import after_visits
+from provd.monitoring.infrastructure_guests.recorder import merge_services
 from provd.system.ssh import Completed
 
 read, lab = test_data_locations.read, test_guests.lab
@@ -56,7 +56,7 @@ def node(tmp_path):
 
 async def visited(record, node, name="pve1"):
     seen = {name: await read_services(node.run, name, STORAGES)}
-    return after_visits(record, seen, ["pve1", "pve2"], STORAGES)
+    return merge_services(record, seen, ["pve1", "pve2"], STORAGES)
 
 
 async def test_each_role_is_found_and_outlasts_an_outage(node):
@@ -74,8 +74,8 @@ async def test_each_role_is_found_and_outlasts_an_outage(node):
     node.program("getent", "exit 2")
     node.program("ip", "")
     assert (await visited(record, node)).all == record.all
-    assert after_visits(record, {}, ["pve1"], STORAGES).all == record.all
-    assert after_visits(record, {}, ["pve1"], []).of_storage("pbs") == ()
+    assert merge_services(record, {}, ["pve1"], STORAGES).all == record.all
+    assert merge_services(record, {}, ["pve1"], []).of_storage("pbs") == ()
 
     node.program("ip", "echo 10.0.0.1 dev a lladdr 00:11:32:00:00:01 STALE")
     assert (await visited(record, node, "pve2")).of_guest(101) == (), "another machine has the address"

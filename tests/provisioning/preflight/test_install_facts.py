@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.domain.provisioning.network import Interface
 from provd.domain.provisioning.profile import Profile
-from provd.host_os.restore.nics import Card
+from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.install_facts import InstallFacts
 from provisioning.preflight.test_checks import (
     BLOCKED,
@@ -27,7 +27,7 @@ from provisioning.preflight.test_checks import (
 )
 
 READ = InstallFacts(
-    cards=[Card(name="nic0", mac=MAC, new_name="enp2s0")],
+    cards=[PhysicalNic(name="nic0", mac=MAC, new_name="enp2s0")],
     address=STATIC,
     management_ports=frozenset({"vmbr0", "enp2s0"}),
     download_error="",

@@ -6,7 +6,7 @@ import pytest
 from attrs import evolve
 
 from provd.baremetal.progress.timeline import MILESTONES
-from provd.baremetal.pxe.boot_progress import Heard, Missing, PresentBoot, Station
+from provd.baremetal.pxe.boot_progress import BootStep, CurrentBoot, Missing, TimedContact
 from provd.domain.baremetal.machine_contacts import Contact, Hop
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import SETTLED, State
@@ -40,15 +40,17 @@ def after(seconds: float, **more: object) -> Evidence:
     return evolve(IN_STATE, now=START + timedelta(seconds=seconds), **more)
 
 
-def heard(hop: Hop, seconds: float, message: str = "x") -> Heard:
-    return Heard(contact=Contact(mac=MAC, hop=hop, message=message), at=START + timedelta(seconds=seconds))
+def heard(hop: Hop, seconds: float, message: str = "x") -> TimedContact:
+    return TimedContact(
+        contact=Contact(mac=MAC, hop=hop, message=message), at=START + timedelta(seconds=seconds)
+    )
 
 
-def boot(*passed: Hop, missing: str = "", at: float = 30) -> PresentBoot:
+def boot(*passed: Hop, missing: str = "", at: float = 30) -> CurrentBoot:
     """A boot that passed these steps one second after the host entered its state."""
     first = START + timedelta(seconds=1)
-    return PresentBoot(
-        stations={hop: Station(message=f"passed {hop}", first=first, last=first) for hop in passed},
+    return CurrentBoot(
+        stations={hop: BootStep(message=f"passed {hop}", first=first, last=first) for hop in passed},
         latest=passed[-1],
         watch=None,
         missing=Missing(after=passed[-1], next=(), message=missing, at=START + timedelta(seconds=at))

@@ -87,7 +87,7 @@ async def test_a_scheduled_update_that_has_begun_does_not_install_it(context, mo
 @pytest.mark.parametrize(("outcome", "pins"), [(Outcome.FAILED, [FIRST_KERNEL]), (Outcome.DONE, [])])
 async def test_a_new_system_stays_away_from_a_failed_kernel(context, monkeypatch, outcome, pins):
     await end_trial(context, outcome=outcome)
-    monkeypatch.setattr(match_versions.drivers, "build_or_stay", AsyncMock(return_value=""))
+    monkeypatch.setattr(match_versions.drivers, "build_or_pin", AsyncMock(return_value=""))
     monkeypatch.setattr(match_versions.drivers, "pin", pin := AsyncMock())
     context.machine.put(f"boot/vmlinuz-{NEW_KERNEL}", "")
     await context.mark_unfinished(match_versions.MATCH_VERSIONS.name, match_versions.UNFINISHED)
@@ -104,7 +104,7 @@ async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(conte
     good = NextBoot(running=FIRST_KERNEL, kernel=NEW_KERNEL)
     replies = [ClusterFailed("no reply"), evolve(good, initrd_lacks=("nvme",)), good]
     monkeypatch.setattr(set_up, "read_next_boot", AsyncMock(side_effect=replies))
-    monkeypatch.setattr(set_up, "keep_cards", AsyncMock(return_value="removed a blacklist"))
+    monkeypatch.setattr(set_up, "keep_nic_drivers", AsyncMock(return_value="removed a blacklist"))
     context.machine.put("run/provd-restart-wanted", "")
     for cause in ("no reply", "lacks nvme"):
         with pytest.raises(Incomplete, match=f"do not restart pve1 yet.*{cause}"):

@@ -14,7 +14,7 @@ from provd.domain.errors import ClusterFailed, OutsideFailed
 from provd.host_os.apt.replies import named_facts, parse_log, parse_updates
 from provd.host_os.apt.version_cap import parse_offers
 from provd.host_os.next_boot.facts import parse_next_boot
-from provd.host_os.restore.nics import read_cards
+from provd.host_os.restore.nics import read_nics
 from provd.host_os.running_services import parse_running
 from provd.monitoring.health.pools import parse_degraded
 from provd.provisioning.selftest.node import parse_offer
@@ -110,7 +110,7 @@ def test_the_reply_of_a_failed_script_is_refused(parse):
     ("program", "read"),
     [
         ("ip", read_addresses),
-        ("udevadm", lambda node: read_cards(node.run)),
+        ("udevadm", lambda node: read_nics(node.run)),
         ("findmnt", lambda node: guests.read_directory(node.run, "/sys")),
         ("findmnt", lambda node: guests.read_mounts(node.run)),
         ("zfs", lambda node: guests.read_replicas(node.run)),

@@ -13,7 +13,7 @@ from provd.domain.hosts import Mac
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.config_backup.transfer import fetch
-from provd.host_os.config_backup.unpackaged_files import Found, Kind, stock
+from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, stock
 from provd.host_os.restore import coverage
 from provd.host_os.restore.kernel.drivers import drivers
 from provd.provisioning.callbacks.wipe_reports import _after
@@ -31,7 +31,7 @@ async def test_a_transfer_with_a_gap_is_no_empty_archive(text):
 @pytest.mark.parametrize("gap", ["", "f  1 - a", "f 1 1  a", "f 1 1 - "])
 def test_a_gap_in_the_stock_shifts_no_other_file(gap):
     system = Settings({"provd/stock": Entry.of(f"{gap}\0f 0 1 - srv/my file\0")})
-    assert stock(system) == {"srv/my file": Found(Kind.FILE)}
+    assert stock(system) == {"srv/my file": DiskFile(Kind.FILE)}
 
 
 @pytest.mark.parametrize(("rivals", "replaces"), [("r8169", True), ("-", False), ("?", True), ("", True)])

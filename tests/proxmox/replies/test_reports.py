@@ -16,7 +16,7 @@ from provd.host_os.apt.checks import check_updates
 from provd.host_os.apt.replies import parse_updates
 from provd.host_os.ceph.osds import services_on
 from provd.host_os.network import read_management
-from provd.host_os.profile.current_settings import read_present
+from provd.host_os.profile.current_settings import read_current_settings
 from provd.provisioning.selftest.verify import parse_installed, unread
 from provd.proxmox.credentials.commands import parse_host_keys, parse_ticket, parse_token
 from provd.proxmox.read.nics import parse_ip_address
@@ -68,7 +68,7 @@ async def test_present_settings_that_are_cut_off_in_their_last_part(tmp_path):
         return evolve(await FakeRoot(tmp_path).run(command), exit_status=137)
 
     with pytest.raises(OutsideFailed, match="did not report its settings"):
-        await read_present(run, None)
+        await read_current_settings(run, None)
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ from provd.domain.recovery.forecast.result import (
     Way,
 )
 from provd.monitoring.health.watch import NodeWatch
-from provd.monitoring.infrastructure_guests.recorder import ServerRecorder
+from provd.monitoring.infrastructure_guests.recorder import InfrastructureRecorder
 from provd.proxmox.admin import ClusterAdmin
 from provd.store import activity
 from provd.store.database import now
@@ -113,7 +113,7 @@ async def lab(clock, parts, monkeypatch):
     monkeypatch.setattr(ClusterAdmin, "key", "a key")
     monkeypatch.setattr(NodeWatch, "look", noting("nodes"))
     monkeypatch.setattr(ClusterMonitor, "look", noting("survey"))
-    monkeypatch.setattr(ServerRecorder, "read_now", noting("servers"))
+    monkeypatch.setattr(InfrastructureRecorder, "read_now", noting("servers"))
     parts.recovery.forecasts.look = lab.look
     lab.hosts = {f"pve{one}": await register(parts, f"pve{one}", one) for one in (1, 2)}
     await lab.contacts()

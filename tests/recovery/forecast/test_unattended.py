@@ -21,7 +21,7 @@ from provd.domain.recovery.forecast.result import (
     Severity,
     Way,
 )
-from provd.monitoring.infrastructure_guests.recorder import ServerRecorder
+from provd.monitoring.infrastructure_guests.recorder import InfrastructureRecorder
 from recovery.forecast.duty_lab import DAY, HOUR, guest, volume
 from recovery.forecast.duty_lab import lab as lab
 from recovery.forecast.test_service import BACKUP, NOTHING, UNKNOWN, serve
@@ -30,7 +30,7 @@ from web.conftest import shared_routes as shared_routes
 from web.page_lab import host_in
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
-READ_SERVERS = ServerRecorder.read_now
+READ_SERVERS = InfrastructureRecorder.read_now
 
 
 def result(disk=(), machine=(), stops=(), node="pve1"):
@@ -108,8 +108,10 @@ async def test_a_forgotten_installation_does_not_end_the_forecast(lab, clock, nu
 
 
 async def test_no_storage_is_safe_while_its_server_is_unread(lab, clock, monkeypatch):
-    monkeypatch.setattr(ServerRecorder, "read_now", READ_SERVERS)
-    monkeypatch.setattr(ServerRecorder, "_attempt", AsyncMock(return_value="pve1: no response in time"))
+    monkeypatch.setattr(InfrastructureRecorder, "read_now", READ_SERVERS)
+    monkeypatch.setattr(
+        InfrastructureRecorder, "_attempt", AsyncMock(return_value="pve1: no response in time")
+    )
     found = await lab.check(guest(BACKUP))
     assert (found["risk"], [one["name"] for one in found["gaps"]]) == ("unknown", ["servers"])
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from unittest.mock import patch
 
 from provd import __version__
-from provd.admin.doctor.addresses import judge_clock
+from provd.admin.doctor.addresses import check_clock_difference
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import warning
 from provd.domain.lifecycle import State
@@ -64,7 +64,7 @@ async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
     await parts.fleet.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
     checks = parts.admin.background_checks
     for ahead, count in ((3600, 1), (0, 0)):
-        checks.clock, checks.clock_compared_at = judge_clock(ahead, "the cluster"), now()
+        checks.clock, checks.clock_compared_at = check_clock_difference(ahead, "the cluster"), now()
         status = status_view(parts)
         assert [one["name"] for one in status["health"]["attention"]].count("clock") == count
         assert [one["name"].lower() for one in status["problems"]].count("clock") == count

@@ -5,7 +5,7 @@ from ipaddress import ip_address
 import pytest
 from attrs import evolve
 
-from provd.cli.monitoring.status import described
+from provd.cli.monitoring.status import describe_rollout
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
 from provd.domain.health import Contact, Reading
@@ -102,7 +102,8 @@ async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
     assert (page.tiles, page.text.count("Waits for its turn")) == (["pve1", "pve2"], 1)
     assert "Still to be erased and rebuilt: pve2." in page.text
     assert (
-        described((await (await get(parts, "/api/status")).get_json())["renewal"]) == "rebuild: pve2 waiting"
+        describe_rollout((await (await get(parts, "/api/status")).get_json())["renewal"])
+        == "rebuild: pve2 waiting"
     )
     for host, status in ((first, 200), (second, 409)):
         body = {"server_type": "mirror"}

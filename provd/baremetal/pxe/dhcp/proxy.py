@@ -82,7 +82,7 @@ class Ports:
 
 
 @frozen(kw_only=True)
-class Directions:
+class BootLocations:
     """Which boot files exist, and their URLs."""
 
     loader_for: Callable[[Firmware, str | None], str | None]
@@ -173,7 +173,7 @@ def decide(
     arrival: Arrival,
     *,
     policy_of: Callable[[Mac], Policy],
-    directions: Directions,
+    directions: BootLocations,
     unknown: Unknown,
     ports: Ports,
 ) -> Answer | NoReply:

@@ -22,8 +22,8 @@ from provd.baremetal.pxe.dhcp.packet import NOBODY, MessageType, Request, build,
 from provd.baremetal.pxe.dhcp.proxy import (
     Answer,
     Arrival,
+    BootLocations,
     DhcpPort,
-    Directions,
     NoReply,
     Ports,
     client_info,
@@ -73,7 +73,7 @@ class Responder:
 
     boot_policy: BootPolicy
     server_address: ServerAddress
-    directions: Directions
+    directions: BootLocations
     unknown: Unknown
     neighbours: Neighbours
     recorder: Recorder
@@ -168,7 +168,7 @@ async def serve(
     *,
     interface: str,
     subnet: IPv4Network,
-    directions: Directions,
+    directions: BootLocations,
     unknown: Unknown,
     neighbours: Neighbours,
     recorder: Recorder,

@@ -70,11 +70,11 @@ class UdpSocket:
 
     def receive_nowait(self, limit: int) -> Datagram:
         """Return the next datagram, truncated to `limit` bytes. Raises `BlockingIOError` if there is none."""
-        return udp.arrived(*self.sock.recvmsg(limit, udp.ANCILLARY_SPACE))
+        return udp.parse_datagram(*self.sock.recvmsg(limit, udp.ANCILLARY_SPACE))
 
     def send_nowait(self, data: bytes, peer: tuple[str, int], *, source: IPv4Address, ifindex: int) -> None:
         """Send a datagram to `peer` from the given address and interface, without blocking."""
-        self.sock.sendmsg([data], udp.leaving(source, ifindex), 0, peer)
+        self.sock.sendmsg([data], udp.source_ancillary(source, ifindex), 0, peer)
 
     def close(self) -> None:
         self.sock.close()
@@ -96,7 +96,7 @@ class RawSocket:
         Skips malformed ones. Raises `BlockingIOError` if there is none.
         """
         while True:
-            packet = udp.arrived(*self.sock.recvmsg(limit + LONGEST_HEADERS, udp.ANCILLARY_SPACE))
+            packet = udp.parse_datagram(*self.sock.recvmsg(limit + LONGEST_HEADERS, udp.ANCILLARY_SPACE))
             start = (packet.data[0] & 15) * 4
             if len(packet.data) < start + UDP_HEADER.size:
                 continue
@@ -116,7 +116,7 @@ class RawSocket:
         # 0 is sent as 0xFFFF, because it means "no checksum" (RFC 768).
         checksum = udp.checksum(pseudo + header + data) or 0xFFFF
         header = UDP_HEADER.pack(self.port, peer[1], length, checksum)
-        self.sock.sendmsg([header + data], udp.leaving(source, ifindex), 0, (peer[0], 0))
+        self.sock.sendmsg([header + data], udp.source_ancillary(source, ifindex), 0, (peer[0], 0))
 
     def close(self) -> None:
         self.sock.close()
@@ -131,29 +131,29 @@ async def open_dhcp(port: int) -> tuple[DhcpSocket, Sharing]:
         alone = await udp.open_udp("0.0.0.0", port, broadcast=True)
     except OSError as exc:
         if exc.errno != EADDRINUSE:
-            raise refused(port, exc) from exc
+            raise port_error(port, exc) from exc
     else:
         alone.setsockopt(stdlib.SOL_SOCKET, stdlib.SO_REUSEADDR, 1)
-        return UdpSocket(plain(alone)), Sharing.ALONE
+        return UdpSocket(to_stdlib_socket(alone)), Sharing.ALONE
     try:
         shared = await udp.open_udp("255.255.255.255", port, broadcast=True, share=True)
     except OSError as exc:
         if exc.errno != EADDRINUSE:
-            raise refused(port, exc) from exc
+            raise port_error(port, exc) from exc
     else:
-        return UdpSocket(plain(shared)), Sharing.BROADCASTS
+        return UdpSocket(to_stdlib_socket(shared)), Sharing.BROADCASTS
     return open_raw(port), Sharing.RAW
 
 
 async def open_boot_server(address: IPv4Address, port: int) -> DhcpSocket:
     """Open port 4011 on our address, not shared. Raises `ConfigError`."""
     try:
-        return UdpSocket(plain(await udp.open_udp(str(address), port)))
+        return UdpSocket(to_stdlib_socket(await udp.open_udp(str(address), port)))
     except OSError as exc:
-        raise refused(port, exc) from exc
+        raise port_error(port, exc) from exc
 
 
-def plain(sock: trio.socket.SocketType) -> stdlib.socket:
+def to_stdlib_socket(sock: trio.socket.SocketType) -> stdlib.socket:
     """Convert a Trio socket to a non-blocking standard library socket, for calls without the Trio scheduler.
 
     The Trio socket is closed.
@@ -182,7 +182,7 @@ def open_raw(port: int) -> RawSocket:
     except BaseException:
         sock.close()
         raise
-    return RawSocket(plain(sock), port)
+    return RawSocket(to_stdlib_socket(sock), port)
 
 
 def attach_filter(sock: trio.socket.SocketType, port: int) -> None:
@@ -204,7 +204,7 @@ def attach_filter(sock: trio.socket.SocketType, port: int) -> None:
     sock.setsockopt(stdlib.SOL_SOCKET, SO_ATTACH_FILTER, pointer)
 
 
-def refused(port: int, exc: OSError) -> ConfigError:
+def port_error(port: int, exc: OSError) -> ConfigError:
     """Return the error that explains why a UDP port could not be opened, with advice where there is some."""
     if exc.errno in (EACCES, EPERM):
         return ConfigError(f"no permission to open UDP port {port}: provd needs root or CAP_NET_BIND_SERVICE")

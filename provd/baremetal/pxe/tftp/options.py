@@ -39,7 +39,7 @@ class Terms:
     """The content of the OACK. Empty: no OACK, the transfer starts with DATA."""
 
 
-UNASKED = Terms()
+DEFAULT_TERMS = Terms()
 MOST: dict[str, Callable[[Bounds], int]] = {
     "blksize": lambda bounds: bounds.blksize,
     "windowsize": lambda bounds: bounds.windowsize,
@@ -65,8 +65,8 @@ def negotiate(asked: Iterable[tuple[str, str]], *, size: int | None, bounds: Bou
         granted[name] = min(value, MOST[name](bounds)) if name in MOST else value
         answer.append((spelled, str(granted[name])))
     return Terms(
-        blksize=granted.get("blksize", UNASKED.blksize),
-        windowsize=granted.get("windowsize", UNASKED.windowsize),
+        blksize=granted.get("blksize", DEFAULT_TERMS.blksize),
+        windowsize=granted.get("windowsize", DEFAULT_TERMS.windowsize),
         timeout=granted.get("timeout"),
         answer=tuple(answer),
     )

@@ -52,7 +52,7 @@ class Request:
 
 
 @frozen
-class Refusal:
+class ClientError:
     """An ERROR from the client."""
 
     code: int
@@ -83,7 +83,7 @@ def parse_request(data: bytes) -> Request:
     )
 
 
-def parse_refusal(data: bytes) -> Refusal:
+def parse_refusal(data: bytes) -> ClientError:
     """Parse an ERROR packet. Raises `BadPacket`.
 
     tftpy would log an error for each, but boot ROMs send one after every size probe.
@@ -91,7 +91,7 @@ def parse_refusal(data: bytes) -> Refusal:
     if len(data) < HEADER.size or data[:2] != b"\0\5":
         raise BadPacket("not a TFTP error")
     message = data[HEADER.size :].partition(b"\0")[0][:LONGEST_MESSAGE]
-    return Refusal(HEADER.unpack_from(data)[1], message.decode("ascii", "replace"))
+    return ClientError(HEADER.unpack_from(data)[1], message.decode("ascii", "replace"))
 
 
 def build_error(code: ErrorCode) -> bytes:

@@ -15,7 +15,7 @@ Handler = Callable[[float], None]
 
 BATCH = 64
 """Sockets handled between two clock reads."""
-TURN = 1e-3
+CHECKPOINT_SECONDS = 1e-3
 """Maximum seconds between two checkpoints."""
 BUSY_POLLING = 20e-6
 """Seconds before sleeping: about the cost of a sleep, which fast clients then avoid."""
@@ -77,12 +77,12 @@ class Poller:
                 idle_since = perf_counter()
                 if idle_since > checkpoint_at:
                     await trio.lowlevel.checkpoint()
-                    checkpoint_at = perf_counter() + TURN
+                    checkpoint_at = perf_counter() + CHECKPOINT_SECONDS
             elif clock - idle_since > spin_seconds:
                 await trio.lowlevel.wait_readable(self._epoll.fileno())
                 woken = perf_counter()
                 spin_seconds = BUSY_POLLING if woken - idle_since < SHORT_SLEEP else 0.0
-                checkpoint_at = woken + TURN
+                checkpoint_at = woken + CHECKPOINT_SECONDS
 
     async def _watch_clock(self) -> None:
         """Call `on_tick` of every watched socket each `TICK` seconds, until cancelled.

@@ -29,7 +29,7 @@ REMEMBERED = timedelta(days=7)
 
 Notes are always kept so long, because free memory changes from day to day.
 """
-MOST_SAID = 5
+MAX_SENTENCES = 5
 
 _LACKS = {Origin.NOTHING: Severity.LOSS, Origin.UNKNOWN: Severity.UNKNOWN}
 _SAID = {
@@ -130,10 +130,10 @@ def _without_moved(forecast: NodeForecast, homes: Mapping[int, str]) -> NodeFore
 
 
 def announcement(news: Sequence[Flaw]) -> str:
-    """Return the text of the notification about new flaws: the first `MOST_SAID`, and where to read on."""
+    """Return the text of the notification about new flaws: the first `MAX_SENTENCES`, and where to read on."""
     sentences = list(dict.fromkeys(flaw.sentence for flaw in news))
-    more = [f"And {len(sentences) - MOST_SAID} more."] if sentences[MOST_SAID:] else []
-    return " ".join([*sentences[:MOST_SAID], *more, "`provd recovery check` shows the next steps."])
+    more = [f"And {len(sentences) - MAX_SENTENCES} more."] if sentences[MAX_SENTENCES:] else []
+    return " ".join([*sentences[:MAX_SENTENCES], *more, "`provd recovery check` shows the next steps."])
 
 
 def _flaws(forecasts: Iterable[NodeForecast]) -> dict[str, Flaw]:

@@ -54,7 +54,7 @@ _OUTCOMES = {
 _FINE = (Outcome.COMES_BACK, Outcome.EXPENDABLE)
 
 
-def ask_forecast(node: str) -> str:
+def forecast_hint(node: str) -> str:
     """Return a hint at `provd recovery check`, for whoever tries to rescue or replace a node that runs."""
     return f"`provd recovery check {node.lower()}` says what would happen if it died."
 

@@ -113,7 +113,7 @@ class ClusterFiles:
         for path in [path for path in files if _GUEST.fullmatch(path)]:
             files[path] = Entry.of(_PASSING_LOCK.sub("", self.read(path)))
         for path in _HOLDS.keys() & files.keys():
-            files[path] = Entry.of(_hold(self.read(path), *_HOLDS[path]))
+            files[path] = Entry.of(_set_option(self.read(path), *_HOLDS[path]))
         old = {*revoked, *(f"root@{name}" for name in self.nodes)}
         kept = (line for line in self.read(KEYS).splitlines() if old.isdisjoint(line.split()))
         return files | {KEYS: Entry.of("".join(f"{line}\n" for line in kept))}
@@ -153,7 +153,7 @@ def _sections(text: str) -> Iterator[tuple[re.Match[str], Section]]:
         yield found, Section(found[1], name, options)
 
 
-def _hold(text: str, key: str, value: str, applies: Callable[[Section], bool]) -> str:
+def _set_option(text: str, key: str, value: str, applies: Callable[[Section], bool]) -> str:
     """Return a file's text with the option `key` set to `value` in each section that `applies` selects."""
     for found, section in reversed(list(_sections(text))):
         if applies(section):

@@ -7,7 +7,14 @@ from provd.domain.errors import ProfileFailed
 from provd.host_os.config_backup import transfer
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import encode
-from provd.host_os.restore.apt.packages import PINNED_KERNEL, Course, Offer, Package, installed, offers
+from provd.host_os.restore.apt.packages import (
+    PINNED_KERNEL,
+    Offer,
+    Package,
+    PackageOutcome,
+    installed,
+    offers,
+)
 from provd.host_os.restore.kernel import drivers
 from provd.host_os.restore.plan import Plan
 from provd.host_os.restore.preview import shown
@@ -32,8 +39,8 @@ async def restore(run: Run, plan: Plan, new: Settings) -> Sequence[str]:
     Returns what it changed. If a promised package fails, it does the rest, and then raises `ProfileFailed`.
     """
     chosen, present = plan.packages(new.release), installed(new)
-    promised = chosen.unmet(present, Course.CARRIED)
-    wanted = [*promised, *chosen.unmet(present, Course.IF_OFFERED)]
+    promised = chosen.unmet(present, PackageOutcome.CARRIED)
+    wanted = [*promised, *chosen.unmet(present, PackageOutcome.IF_OFFERED)]
     failed, problem = await _install(run, plan, new, wanted) if wanted else (set(), "")
     done = [package for package in wanted if package.name not in failed]
     marks = chosen.marks(

@@ -39,7 +39,7 @@ USUAL_PRIORITY = 500
 PINNED_KERNEL = "etc/kernel/proxmox-boot-pin"
 
 
-class Course(StrEnum):
+class PackageOutcome(StrEnum):
     """What becomes of a package of the old system. The value is shown to people."""
 
     CARRIED = "packages"
@@ -147,19 +147,23 @@ class Packages:
     """The packages of the old system, and what becomes of each."""
 
     every: Mapping[str, Package]
-    courses: Mapping[str, Course]
+    courses: Mapping[str, PackageOutcome]
     is_exact: bool
     """Whether the new system gets these packages in their versions, and none that they only recommend."""
 
-    def on(self, *courses: Course) -> list[Package]:
+    def on(self, *courses: PackageOutcome) -> list[Package]:
         """Return the packages that have one of these outcomes, sorted by name."""
         return [self.every[name] for name, course in sorted(self.courses.items()) if course in courses]
 
     def comes_back(self, name: str) -> bool:
         """Whether the new system gets this package, from the installer or from the restore."""
-        return self.courses.get(name) in (Course.CARRIED, Course.IF_OFFERED, Course.BASE)
+        return self.courses.get(name) in (
+            PackageOutcome.CARRIED,
+            PackageOutcome.IF_OFFERED,
+            PackageOutcome.BASE,
+        )
 
-    def unmet(self, new: Mapping[str, Package], *courses: Course) -> list[Package]:
+    def unmet(self, new: Mapping[str, Package], *courses: PackageOutcome) -> list[Package]:
         """Return the packages with one of these outcomes that the new system still needs.
 
         It lacks them, has not finished them, or has another version than the owner has chosen.
@@ -178,7 +182,7 @@ class Packages:
         """
         back = [
             package
-            for package in self.on(Course.CARRIED, Course.BASE)
+            for package in self.on(PackageOutcome.CARRIED, PackageOutcome.BASE)
             if self.is_exact and package.name in new
         ]
         changed = [package for package in back if package.is_manual != new[package.name].is_manual]
@@ -193,7 +197,11 @@ class Packages:
 
         There are none unless the exact versions are restored.
         """
-        held = (package.name for package in self.on(Course.CARRIED, Course.HELD_VERSION) if package.is_held)
+        held = (
+            package.name
+            for package in self.on(PackageOutcome.CARRIED, PackageOutcome.HELD_VERSION)
+            if package.is_held
+        )
         return [name for name in held if self.is_exact and name in new and not new[name].is_held]
 
 
@@ -227,7 +235,7 @@ def choose(
     }
     kernels = {old.read("provd/kernel").strip(), *old.lines(PINNED_KERNEL)}
 
-    def course(package: Package) -> Course:
+    def course(package: Package) -> PackageOutcome:
         """Decide whether one package is restored, is left to the installer, or is lost."""
         is_wanted = package.name in wanted or restore is Restore.EVERYTHING
         kernel = _KERNEL.fullmatch(package.name)
@@ -237,39 +245,45 @@ def choose(
             and restore is not Restore.CLEAN
             and (is_wanted or package.name in base)
         ):
-            return Course.CARRIED if package.version in package.offers else Course.HELD_VERSION
+            return (
+                PackageOutcome.CARRIED if package.version in package.offers else PackageOutcome.HELD_VERSION
+            )
         if _DECIDED.fullmatch(package.name) or (not is_exact and _OF_RELEASE.fullmatch(package.name)):
-            return Course.DECIDED
+            return PackageOutcome.DECIDED
         if kernel and not (is_wanted and package.offers and (kernel[1] in kernels or package.name in chosen)):
-            return Course.DECIDED
+            return PackageOutcome.DECIDED
         if package.name in base and package.name not in essential and not kernel:
-            return Course.BASE
+            return PackageOutcome.BASE
         if package.name.startswith("ceph-"):
-            return Course.CEPH_MODULES
+            return PackageOutcome.CEPH_MODULES
         if knows_sources and not package.offers and package.name not in base:
-            return Course.NO_SOURCE
+            return PackageOutcome.NO_SOURCE
         if not is_wanted:
-            return Course.NOT_CHOSEN
+            return PackageOutcome.NOT_CHOSEN
         if is_exact or package.name in essential:
-            return Course.CARRIED
+            return PackageOutcome.CARRIED
         if not package.is_manual or package.priority == "important":
-            return Course.DECIDED
-        return Course.IF_OFFERED if package.name in used or package.priority == "standard" else Course.CARRIED
+            return PackageOutcome.DECIDED
+        return (
+            PackageOutcome.IF_OFFERED
+            if package.name in used or package.priority == "standard"
+            else PackageOutcome.CARRIED
+        )
 
     courses = {name: course(package) for name, package in every.items()}
-    lost = {name for name, outcome in courses.items() if outcome is Course.NO_SOURCE}
+    lost = {name for name, outcome in courses.items() if outcome is PackageOutcome.NO_SOURCE}
     while is_exact and (
         more := {
             name
             for name, package in every.items()
-            if courses[name] is Course.CARRIED and package.needs & lost
+            if courses[name] is PackageOutcome.CARRIED and package.needs & lost
         }
     ):
-        courses |= dict.fromkeys(more, Course.NEEDS_LOST)
+        courses |= dict.fromkeys(more, PackageOutcome.NEEDS_LOST)
         lost |= more
     if restore is not Restore.CLEAN:
         for name in _implied(old, release) - every.keys():
-            every, courses[name] = {**every, name: Package(name=name)}, Course.CARRIED
+            every, courses[name] = {**every, name: Package(name=name)}, PackageOutcome.CARRIED
     return Packages(every, courses, is_exact)
 
 
@@ -283,7 +297,7 @@ def _essential(old: Settings, every: Mapping[str, Package], *, is_exact: bool) -
         sites = (
             [offer.site for offer in every[driver.package].offers.values()] if driver.package in every else []
         )
-        if drivers.cards_of(old, driver) and any(map(OFFICIAL.search, sites)):
+        if drivers.nics_of(old, driver) and any(map(OFFICIAL.search, sites)):
             names |= {driver.package, *filter(_HEADERS.fullmatch, every)}
     pinned = old.lines(PINNED_KERNEL) if is_exact else ()
     return names | {name for name in every if (kernel := _KERNEL.fullmatch(name)) and kernel[1] in pinned}

@@ -82,7 +82,7 @@ def drivers(system: Settings) -> Sequence[Driver]:
     ]
 
 
-def cards_of(system: Settings, driver: Driver) -> Sequence[str]:
+def nics_of(system: Settings, driver: Driver) -> Sequence[str]:
     """Return the names of a system's NICs that use this driver."""
     return [nic for nic, module in system.rows("provd/card-drivers", 2) if module in driver.modules]
 
@@ -112,7 +112,7 @@ async def build(run: Run, wanted: Sequence[Driver]) -> Sequence[Driver]:
     return [driver for name, driver in names.items() if name in failed]
 
 
-async def build_or_stay(run: Run, running: str) -> str:
+async def build_or_pin(run: Run, running: str) -> str:
     """Build the DKMS drivers of the `running` kernel for the next kernel. If any fails, pin the running one.
 
     Returns the names of those that failed, or an empty text. Raises `ProfileFailed`.

@@ -14,7 +14,7 @@ from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Files, encode
 from provd.host_os.restore import network
 from provd.host_os.restore.kernel import drivers
-from provd.host_os.restore.plan import BESIDE
+from provd.host_os.restore.plan import OLD_SUFFIX
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
 
@@ -29,7 +29,7 @@ connected_cards >"$d/cards"
 """
 _BUILD_INITRD = "update-initramfs -u -k all >&2\n"
 _SET_ASIDE = f"""\
-for file; do mv -f "$r/$file" "$r/$file{BESIDE}" || exit; done
+for file; do mv -f "$r/$file" "$r/$file{OLD_SUFFIX}" || exit; done
 {_BUILD_INITRD}"""
 _WRITE_MENUS = """\
 update-grub >&2 || exit
@@ -40,7 +40,7 @@ MOST_CHANGES = 3
 
 
 @frozen
-class Card:
+class ConnectedNic:
     """A connected NIC, and the modules that could drive it after the next boot."""
 
     name: str
@@ -75,7 +75,7 @@ class Card:
         ]
 
 
-async def keep_cards(run: Run) -> str:
+async def keep_nic_drivers(run: Run) -> str:
     """Undo whatever would leave a connected NIC without a driver after a reboot, and return what it did.
 
     It pins the running kernel, or disables modprobe files and kernel arguments, and checks again after each
@@ -96,7 +96,7 @@ async def _fix_missing_driver(run: Run) -> str:
     kernel arguments that block one. Returns an empty text if there is nothing to change.
     """
     new = Settings(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
-    nics = [Card.from_row(*row) for row in new.rows("provd/cards", 4)]
+    nics = [ConnectedNic.from_row(*row) for row in new.rows("provd/cards", 4)]
     if not nics:
         return ""
     new = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))})
@@ -130,7 +130,7 @@ async def _drop_arguments(run: Run, files: Files, words: Collection[str]) -> Non
     await run_script(run, _WRITE_MENUS)
 
 
-async def keep_names(run: Run) -> None:
+async def pin_nic_names(run: Run) -> None:
     """Pin the names of the NICs in use with link files, if the next boot starts another kernel.
 
     That kernel could give them other names. Raises `ProfileFailed`.
@@ -139,7 +139,7 @@ async def keep_names(run: Run) -> None:
         return
     new = await read_settings(run, Detail.FILES)
     own = {path: entry for path, entry in new.files.items() if paths.topic_of(path) is Topic.CARDS}
-    used = {mac: name for mac, name in network.cards(new).items() if name in network.used_cards(new)}
+    used = {mac: name for mac, name in network.cards(new).items() if name in network.used_nics(new)}
     if links := {
         path: entry for path, entry in network.link_files(used, own).items() if own.get(path) != entry
     }:

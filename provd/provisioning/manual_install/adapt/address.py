@@ -28,7 +28,7 @@ async def set_address(
     """`there` runs commands at the new address, and `anywhere` also at the former. Raises `ProfileFailed`."""
     new = Settings(await transfer.fetch(anywhere, [interfaces.MAIN]))
     target = Entry.of(f"iface vmbr0 inet static\naddress {wanted.cidr}\ngateway {wanted.gateway}\n")
-    moved = network.moved(new, Settings({interfaces.MAIN: target}))
+    moved = network.with_new_address(new, Settings({interfaces.MAIN: target}))
     holders = [one.name for one in network.stanzas(moved) if wanted.cidr in one.addresses]
     if not holders:
         raise ProfileFailed(f"no interface in /{interfaces.MAIN} has a static address and a gateway")

@@ -10,7 +10,7 @@ from provd.host_os.config_backup.paths import Topic
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.config_backup.tar import Entry
 from provd.host_os.restore import actions, network
-from provd.host_os.restore.nics import Card, read_cards
+from provd.host_os.restore.nics import PhysicalNic, read_nics
 from provd.host_os.restore.plan import Plan
 from provd.host_os.restore.preview import shown
 from provd.host_os.scripts import Run, run_script
@@ -25,7 +25,9 @@ update-initramfs -u -k all >&2 && rm "$r/run/provd-initramfs-wanted"
 """
 
 
-def other_names(cards: Sequence[Card], old: Mapping[str, str], used: Collection[str]) -> Mapping[str, str]:
+def other_names(
+    cards: Sequence[PhysicalNic], old: Mapping[str, str], used: Collection[str]
+) -> Mapping[str, str]:
     """The names of the cards that get no `old` one, by MAC address.
 
     A card keeps its name, unless an old card has that, or the profile has `used` the one from its hardware.
@@ -46,7 +48,7 @@ async def name_cards(run: Run, plan: Plan) -> str:
     new = await read_settings(run, Detail.FILES)
     present = network.cards(new)
     pins = {path: found[1] for path in new.files if (found := _PIN.fullmatch(path))}
-    cards = [one for one in await read_cards(run) if str(one.mac) in present]
+    cards = [one for one in await read_nics(run) if str(one.mac) in present]
     others = other_names(cards, plan.card_names, plan.profile_names)
     wanted = {**others, **plan.card_names}
     changed = network.renames(wanted, new)
@@ -57,6 +59,6 @@ async def name_cards(run: Run, plan: Plan) -> str:
         missing = plan.missing_files(rest)
         old = {path: one for path, one in missing.items() if paths.topic_of(path) is Topic.CARDS}
         moved = network.link_files({mac: name for mac, name in others.items() if name != present[mac]}, {})
-        await actions.rename_cards(run, new, wanted, {**stale, **moved, **old})
+        await actions.rename_nics(run, new, wanted, {**stale, **moved, **old})
     await run_script(run, _FINISH)
     return shown(f"{name} is {other} now" for name, other in changed.items())

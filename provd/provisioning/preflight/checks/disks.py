@@ -13,8 +13,8 @@ from provd.domain.disks.resolution import (
     MissingDisk,
     UnclearDisk,
     UnusableDisk,
+    ambiguously_named,
     check_usable,
-    chosen_by_chance,
     resolve,
 )
 from provd.domain.disks.selection import DiskSelection
@@ -74,7 +74,7 @@ def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
         devices = listed([disk.device for disk in system])
         message = f"The running system is on {devices}, but {_listed(erased)} would be erased."
         return blocked("disks", message, advice=BY_SERIAL)
-    by_chance = chosen_by_chance(plan.disks, erased, known)
+    by_chance = ambiguously_named(plan.disks, erased, known)
     # A report that provd 0.4.7 stored marks no system disk, but has the names that the installer has used.
     as_installed = not system and not facts.contents and all(disk.serial_id for disk in erased)
     if by_chance and not as_installed:

@@ -27,7 +27,7 @@ from provd.domain.provisioning.network import (
 )
 from provd.host_os.config_backup.saved_system import Settings
 from provd.host_os.restore import network as old_network
-from provd.host_os.restore.nics import Card
+from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.facts import Facts, listed
 
 # --- network cards ---
@@ -92,17 +92,17 @@ def profile(facts: Facts) -> Check:
     return ok("network", f"The profile sets up {listed([one.name for one in interfaces])}.", _reported(facts))
 
 
-def _cards(facts: Facts) -> Sequence[Card] | None:
+def _cards(facts: Facts) -> Sequence[PhysicalNic] | None:
     """Those of the running member, else those of the last hardware report."""
     if facts.install_facts.cards or facts.hardware is None:
         return facts.install_facts.cards or None
     has_names = facts.profile.network or (not isinstance(facts.plan, str) and facts.plan.management_nic)
     if has_names and not facts.hardware.identity and facts.host.ip is None:
         return None  # An inspection has only the names of the kernel, like eth0.
-    return [Card(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
+    return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
 
 
-def _management_card(facts: Facts) -> Card | None:
+def _management_card(facts: Facts) -> PhysicalNic | None:
     name = None if isinstance(facts.plan, str) else facts.plan.management_nic
     cards = _cards(facts) or ()
     return next((one for one in cards if (one.new_name == name if name else one.mac == facts.host.mac)), None)

@@ -3,7 +3,7 @@
 from provd.cluster.ok_to_stop.quorum import after_others, in_maintenance, regain_quorum
 from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.config_backup import Membership
-from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
+from provd.domain.cluster.quorum import Quorum, quorum_during_join
 from provd.domain.recovery.paused_replication import MAY_STAY_OFF
 from provd.provisioning.preflight.facts import Facts, listed
 
@@ -18,7 +18,7 @@ def joining(facts: Facts) -> Check | None:
     expected = rest.expected_votes + new_votes
     present = rest.votes_without(facts.others_away | facts.others_off)
     votes = f"{present} of {expected} votes present while it joins, {expected // 2 + 1} needed"
-    match quorum_with_newcomer(
+    match quorum_during_join(
         cluster, name, facts.others_away, facts.others_off, votes=new_votes, keep_entry=facts.keep_entry
     ):
         case Quorum.KEPT:

@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import trio
 
-from provd.baremetal.boot_steps import BEGIN_A_SYSTEM
+from provd.baremetal.boot_steps import NEW_SYSTEM_STEPS
 from provd.baremetal.progress.deadlines import HostDeadlines
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.drain.steps import END_MAINTENANCE
@@ -156,7 +156,7 @@ def join_deadline(context: Context) -> Iterator[None]:
 
 def has_joined(db: Db, host_id: HostId) -> bool:
     """Whether the host's latest system has joined the cluster, even if its operation has then failed."""
-    return JOIN.name in steps.done_since(db, host_id, *BEGIN_A_SYSTEM)
+    return JOIN.name in steps.done_since(db, host_id, *NEW_SYSTEM_STEPS)
 
 
 def cannot_be_added_again(db: Db, host_id: HostId) -> bool:

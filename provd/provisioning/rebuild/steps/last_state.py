@@ -6,7 +6,7 @@ from attrs import evolve
 from provd.cluster.final_backup.back_up import look_again
 from provd.cluster.last_node.facts import open_cluster_files
 from provd.domain.activity import Event
-from provd.domain.cluster.config_backup import SAVING
+from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB
 from provd.domain.errors import CannotInstall, ProfileFailed, SshFailed
 from provd.domain.text.wording import listed
 from provd.host_os.config_backup.collect import READ_SECONDS
@@ -57,7 +57,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     own = {one.vmid for one in guests if one.node == context.node}
     if context.node not in saved.nodes or own - {one.vmid for one in saved.guests}:
         raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
-    await context.fleet.background_jobs.report(SAVING, context.host.hostname)
+    await context.fleet.background_jobs.report(CONFIG_BACKUP_JOB, context.host.hostname)
     message = f"saved and verified its last settings, with {len(saved.files)} files of /etc/pve"
     await context.report(Event.SETTINGS_SAVED, message)
     return saved_id, saved

@@ -12,7 +12,7 @@ from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.provisioning.restore import Restore
 from provd.host_os.config_backup.collect import READ_SECONDS, Detail, read_settings
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import take_steps
+from provd.host_os.profile.apply import run_profile_steps
 from provd.host_os.restore import actions
 from provd.host_os.restore.compare import SETTLING, Differences, differences
 from provd.host_os.restore.operation_plan import restore_plan
@@ -54,7 +54,7 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         step = profile_steps.Step(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
-        return await take_steps(context, context.run, [step])
+        return await run_profile_steps(context, context.run, [step])
 
     def when(it: Situation) -> bool:
         # A clean system still gets the card names that its profile uses.
@@ -77,7 +77,7 @@ async def _apply_sdn(context: Context) -> str:
             return "the cluster has none"
     advice = "Apply it in Proxmox VE: Datacenter → SDN"
     step = profile_steps.Step(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
-    return await take_steps(context, context.run, [step])
+    return await run_profile_steps(context, context.run, [step])
 
 
 async def _compare(context: Context) -> str:

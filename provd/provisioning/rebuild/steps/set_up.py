@@ -18,8 +18,8 @@ from provd.host_os.network import check_network
 from provd.host_os.next_boot.checks import check_next_boot
 from provd.host_os.next_boot.facts import read_next_boot
 from provd.host_os.profile import steps as profile_steps
-from provd.host_os.profile.apply import HostProfiles, take_steps
-from provd.host_os.restore.kernel.next_boot import keep_cards, keep_names
+from provd.host_os.profile.apply import HostProfiles, run_profile_steps
+from provd.host_os.restore.kernel.next_boot import keep_nic_drivers, pin_nic_names
 from provd.host_os.restore.operation_plan import restore_plan
 from provd.operations.context import Context
 from provd.operations.step import Step
@@ -74,13 +74,13 @@ async def _network(context: Context) -> str:
     step = profile_steps.network_step(interfaces)
     if not context.has_temporary_key and await cluster_needs_network(context):
         step = evolve(step, take=partial(check_network, interfaces=interfaces))
-    return await take_steps(context, context.run, [step])
+    return await run_profile_steps(context, context.run, [step])
 
 
 async def _data_disks(context: Context) -> str:
     plan = await restore_plan(context)
     step = profile_steps.data_disks_step(plan, uplink.awaited_mounts(context))
-    return await take_steps(context, context.run, [step])
+    return await run_profile_steps(context, context.run, [step])
 
 
 def _needs_free_repository(context: Context) -> bool:
@@ -100,22 +100,22 @@ async def _profile(state: State, context: Context) -> str:
         steps.insert(0, profile_steps.free_repository_step())
     if profile.script:
         steps.append(profile_steps.script_step(context.services[HostProfiles].scripts / profile.script))
-    return await take_steps(context, context.run, [step for step in steps if step.state is state])
+    return await run_profile_steps(context, context.run, [step for step in steps if step.state is state])
 
 
 async def _free_repository(context: Context) -> str:
     """A failure ends the operation, because no repair would repeat this step."""
     step = profile_steps.free_repository_step()
     try:
-        return await take_steps(context, context.run, [step])
+        return await run_profile_steps(context, context.run, [step])
     except Incomplete as exc:
         raise ProfileFailed(f"{str(exc).rstrip('.')}. {step.advice}") from exc
 
 
 async def _secure_cards(context: Context) -> None:
-    if taken_back := await keep_cards(context.run):
+    if taken_back := await keep_nic_drivers(context.run):
         await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
-    await keep_names(context.run)
+    await pin_nic_names(context.run)
 
 
 async def _restart(context: Context) -> None:

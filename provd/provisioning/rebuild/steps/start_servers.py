@@ -95,9 +95,9 @@ async def put_guests_first(context: Context) -> bool:
 def plan_the_rest(context: Context, after: str, change: Change) -> None:
     """Take each step that the replacement has postponed or failed at, also in a retry or a repair."""
     db, host_id, operation_id = change.db, context.host_id, context.operation.id
-    installation = steps.last_planned(db, host_id, *boot_steps.BEGIN_A_SYSTEM) or operation_id
+    installation = steps.last_planned(db, host_id, *boot_steps.NEW_SYSTEM_STEPS) or operation_id
     wanted = {row.name for row in steps.of(db, installation)}
-    due = (wanted - steps.done_since(db, host_id, *boot_steps.BEGIN_A_SYSTEM)) | unfinished_steps.steps(
+    due = (wanted - steps.done_since(db, host_id, *boot_steps.NEW_SYSTEM_STEPS)) | unfinished_steps.steps(
         db, host_id
     )
     due |= {row.name for row in steps.not_done(db, operation_id)}

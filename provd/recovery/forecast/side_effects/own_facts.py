@@ -12,7 +12,7 @@ from provd.admin.self_backup.survival import is_recent
 from provd.admin.self_backup.write import Copies
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import StoreError
-from provd.domain.guests.infrastructure_guests import Role, Service, literal
+from provd.domain.guests.infrastructure_guests import Role, Service, canonical_ip
 from provd.domain.notifications import Topic
 from provd.monitoring.infrastructure_guests.probe import locate
 from provd.monitoring.notifications.destinations import server_in
@@ -87,5 +87,5 @@ async def read_own_facts(copies: Copies, probe: Probe, online: Sequence[str]) ->
 
 
 def _is_own(host: str) -> bool:
-    address = literal(host)
+    address = canonical_ip(host)
     return host in ("localhost", "127.0.0.1", "::1") or bool(address and is_own(ip_address(address)))

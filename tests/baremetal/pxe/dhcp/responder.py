@@ -12,7 +12,7 @@ import trio
 from attrs import frozen
 
 from provd.baremetal.pxe.boot_policy import Policy
-from provd.baremetal.pxe.dhcp.proxy import Directions, Ports
+from provd.baremetal.pxe.dhcp.proxy import BootLocations, Ports
 from provd.baremetal.pxe.dhcp.server import serve
 from provd.baremetal.pxe.neighbours import Neighbours
 from provd.config.provisioning import Unknown
@@ -21,7 +21,7 @@ from provd.domain.hosts import Mac
 from provd.domain.lifecycle import Boots
 
 INSTALL = Policy(boots=Boots.INSTALLER)
-DIRECTIONS = Directions(
+DIRECTIONS = BootLocations(
     loader_for=lambda firmware, wanted: wanted or f"{firmware.architecture}.efi",
     loader_url=lambda address, name: f"http://{address}:8081/loaders/{name}",
     script_url=lambda address, mac: f"http://{address}:8080/ipxe/{str(mac).replace(':', '-')}",

@@ -26,8 +26,8 @@ from provd.baremetal.pxe.dhcp.packet import build, parse
 from provd.baremetal.pxe.dhcp.proxy import (
     Answer,
     Arrival,
+    BootLocations,
     DhcpPort,
-    Directions,
     NoReply,
     Ports,
     decide,
@@ -57,7 +57,7 @@ def loader_for(firmware: Firmware, wanted: str | None) -> str | None:
     return wanted or BUILDS.get(firmware.architecture)
 
 
-DIRECTIONS = Directions(
+DIRECTIONS = BootLocations(
     loader_for=loader_for,
     loader_url=lambda address, name: f"http://{address}:8081/loaders/{name}",
     script_url=lambda address, mac: f"http://{address}:8080/ipxe/{str(mac).replace(':', '-')}",
@@ -70,7 +70,7 @@ def judge(
     dhcp_port: DhcpPort = DhcpPort.DHCP,
     policy: Policy = INSTALL,
     unknown: Unknown = Unknown.LOG,
-    directions: Directions = DIRECTIONS,
+    directions: BootLocations = DIRECTIONS,
     peer: tuple[str, int] = ("0.0.0.0", 68),
 ) -> Answer | NoReply:
     arrival = Arrival(dhcp_port=dhcp_port, local=IPv4Address(SERVER), peer=peer)
