@@ -6,16 +6,15 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator,
 from datetime import UTC, datetime
 from importlib.resources import files
 
-from attrs import asdict, fields_dict, frozen
-from attrs.filters import include
+from attrs import frozen
 
-from provd.domain.cluster.cluster import Storage, program_of
+from provd.domain.cluster.cluster import program_of
 from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.proxmox.api.responses import parse, rows, with_underscores
 from provd.proxmox.read.guest_config import GuestConfig, Volume
-from provd.proxmox.read.survey_parse import ContentDirs, StorageRow
+from provd.proxmox.read.survey_parse import StorageSettings
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
 
@@ -116,31 +115,11 @@ class StoredGuest:
 
 
 @frozen(kw_only=True)
-class StorageDefinition:
-    storage: str
-    type: str = ""
-    content: str = ""
-    shared: int = 0
-    disable: int = 0
+class StorageDefinition(StorageSettings):
     sparse: int = 0
-    vgname: str = ""
-    pool: str = ""
-    path: str = ""
-    nodes: str = ""
-    server: str = ""
-    server2: str = ""
-    portal: str = ""
-    base: str = ""
-    export: str = ""
-    share: str = ""
-    datastore: str = ""
-    content_dirs: ContentDirs = ""
     namespace: str = ""
     encryption_key: str = ""
     """Its fingerprint."""
-
-    def parsed(self) -> Storage:
-        return StorageRow(**asdict(self, filter=include(*fields_dict(StorageRow)))).parsed()
 
     @property
     def is_shared(self) -> bool:

@@ -139,12 +139,14 @@ ContentDirs = Annotated[str, _content_dirs]
 
 
 @frozen(kw_only=True)
-class StorageRow:
+class StorageSettings:
+    """The keys of a row of `/storage` that provd reads both through the API and over SSH."""
+
     storage: str
-    type: str
+    type: str = ""
     nodes: str = ""
-    shared: bool = False
-    disable: bool = False
+    shared: int = 0
+    disable: int = 0
     content: str = ""
     server: str = ""
     server2: str = ""
@@ -166,8 +168,8 @@ class StorageRow:
             id=self.storage,
             kind=self.type,
             nodes=_listed(self.nodes),
-            shared=self.shared or self.type in SHARED,
-            disabled=self.disable,
+            shared=bool(self.shared) or self.type in SHARED,
+            disabled=bool(self.disable),
             content=_listed(self.content),
             server="" if self.server2 else (self.server or portal).strip("[]"),
             export=self.export or share or datastore,
@@ -176,6 +178,15 @@ class StorageRow:
             path=self.path.rstrip("/"),
             directories=dict(re.findall(r"(\w+)=/?([^,]+)", self.content_dirs)),
         )
+
+
+@frozen(kw_only=True)
+class StorageRow(StorageSettings):
+    """A row of `/storage` in a survey. It must have a type, and its flags must be 0 or 1."""
+
+    type: str
+    shared: bool = False
+    disable: bool = False
 
 
 @frozen(kw_only=True)
