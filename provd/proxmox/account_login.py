@@ -10,7 +10,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import Ticket, connect
-from provd.proxmox.api.responses import parse, read_response, rows
+from provd.proxmox.api.responses import parse_rows, read_response
 from provd.proxmox.certificate_changes import being_installed
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.known_nodes import Candidate
@@ -129,4 +129,4 @@ class AccountLogin:
         async with connect(node.address, self.connection.section.api_port, node.fingerprint) as member:
             asked = f"{member.name}/access/domains"
             data = read_response(await member.send("GET", "/access/domains"), asked)
-        return [parse(Realm, row, asked) for row in rows(data, asked)]
+        return parse_rows(Realm, data, asked)

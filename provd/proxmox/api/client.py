@@ -23,7 +23,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.repeats import Interrupted, Repeats
-from provd.proxmox.api.responses import parse, read_response, rows, unexpected
+from provd.proxmox.api.responses import parse, parse_rows, read_response, rows, unexpected
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.system.http_client import (
     DROPPED,
@@ -257,7 +257,7 @@ class ApiClient:
     async def fingerprints(self) -> dict[str, str]:
         """The SHA-256 fingerprint of each node's API certificate, as upper-case pairs."""
         asked = f"{self.name}/nodes"
-        found = [parse(NodeRow, row, asked) for row in rows(await self.get("/nodes"), asked)]
+        found = parse_rows(NodeRow, await self.get("/nodes"), asked)
         return {row.node: row.ssl_fingerprint.upper() for row in found if row.ssl_fingerprint}
 
     async def add_node(self, name: str, options: Mapping[str, str]) -> CorosyncFiles:

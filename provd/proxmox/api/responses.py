@@ -112,6 +112,11 @@ def parse(shape: type[T], value: object, asked: str) -> T:
         raise unexpected(asked, str(exc)) from exc
 
 
+def parse_rows(shape: type[T], data: object, asked: str) -> list[T]:
+    """Convert a list of JSON objects to `shape`. Raises `ClusterFailed` if any of them is invalid."""
+    return [parse(shape, row, asked) for row in rows(data, asked)]
+
+
 def with_underscores(row: Mapping[str, object]) -> Mapping[str, object]:
     return {key.replace("-", "_"): value for key, value in row.items() if value is not None}
 

@@ -12,7 +12,7 @@ from provd.domain.cluster.cluster import program_of
 from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.api.responses import parse, rows, with_underscores
+from provd.proxmox.api.responses import parse_rows, with_underscores
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.survey_parse import StorageSettings
 from provd.proxmox.ssh.shell import shell
@@ -175,8 +175,7 @@ async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
         data = json.loads(await output_of(run, shell(_STORAGES)), object_hook=with_underscores)
     except ValueError as exc:
         raise ClusterFailed("the list of storages is not valid") from exc
-    found = (parse(StorageDefinition, row, "/storage") for row in rows(data, "/storage"))
-    return {one.storage: one for one in found}
+    return {row.storage: row for row in parse_rows(StorageDefinition, data, "/storage")}
 
 
 async def read_volumes(run: Run, storage: str) -> frozenset[str]:

@@ -16,7 +16,7 @@ from attrs import evolve, frozen
 from provd.domain.cluster.cluster import Guest, ReplicationJob
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
-from provd.proxmox.api.responses import parse, rows, unexpected, with_underscores
+from provd.proxmox.api.responses import parse, parse_rows, unexpected, with_underscores
 from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
 from provd.proxmox.read.capacity import OpenNode, read_capacities
 from provd.proxmox.read.guest_config import GuestConfig
@@ -146,10 +146,10 @@ class Answers:
     def table(self, shape: type[T], path: str) -> list[T]:
         """Raises `ClusterFailed`."""
         try:
-            found = rows(json.loads(self.text(path), object_hook=with_underscores), self.asked + path)
+            data = json.loads(self.text(path), object_hook=with_underscores)
         except ValueError as exc:
             raise unexpected(self.asked, f"no JSON for {path}: {one_line(self.text(path))}") from exc
-        return [parse(shape, row, self.asked + path) for row in found]
+        return parse_rows(shape, data, self.asked + path)
 
 
 async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:

@@ -26,7 +26,7 @@ from provd.domain.cluster.cluster import (
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.proxmox.api.client import ClusterStatus, ConfigNode
-from provd.proxmox.api.responses import parse, parse_line, rows, unexpected
+from provd.proxmox.api.responses import parse, parse_line, parse_rows, rows, unexpected
 
 SHARED = frozenset(
     {"nfs", "cifs", "glusterfs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "pbs", "esxi"}
@@ -291,7 +291,7 @@ def is_complete_list(data: object, privilege: str, path: str, asked: str) -> boo
 
 def parse_guests(data: object, asked: str) -> tuple[Guest, ...]:
     """Parse `/cluster/resources?type=vm`."""
-    found = [parse(GuestRow, row, asked) for row in rows(data, asked)]
+    found = parse_rows(GuestRow, data, asked)
     return tuple(
         Guest(
             vmid=row.vmid,
@@ -307,8 +307,7 @@ def parse_guests(data: object, asked: str) -> tuple[Guest, ...]:
 
 def parse_online_nodes(data: object, asked: str) -> tuple[NodeRow, ...]:
     """Parse `/cluster/resources?type=node`."""
-    found = (parse(NodeRow, row, asked) for row in rows(data, asked))
-    return tuple(row for row in found if row.status == "online")
+    return tuple(row for row in parse_rows(NodeRow, data, asked) if row.status == "online")
 
 
 def parse_machine(data: object, asked: str) -> str:
@@ -318,7 +317,7 @@ def parse_machine(data: object, asked: str) -> str:
 
 def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
     """Parse `/nodes/{node}/disks/list`."""
-    found = (parse(DiskRow, row, asked) for row in rows(data, asked))
+    found = parse_rows(DiskRow, data, asked)
     return tuple(
         Disk(
             device=row.devpath,
@@ -363,7 +362,7 @@ def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
 
 def parse_ha_rules(data: object, asked: str) -> tuple[HaRule, ...]:
     """Rules with nodes, from `/cluster/ha/rules` (PVE 9)."""
-    found = [parse(RuleRow, row, asked) for row in rows(data, asked)]
+    found = parse_rows(RuleRow, data, asked)
     if any(row.type == "node-affinity" and not row.nodes for row in found):
         raise unexpected(asked, "a node affinity rule without nodes")
     return tuple(
@@ -382,7 +381,7 @@ def parse_ha_rules(data: object, asked: str) -> tuple[HaRule, ...]:
 
 def parse_ha_groups(data: object, asked: str) -> tuple[HaRule, ...]:
     """Parse `/cluster/ha/groups` (PVE 8)."""
-    found = [parse(GroupRow, row, asked) for row in rows(data, asked)]
+    found = parse_rows(GroupRow, data, asked)
     return tuple(
         HaRule(id=row.group, kind="group", nodes=_without_priorities(row.nodes), written=row.nodes)
         for row in found
@@ -397,14 +396,12 @@ def _without_priorities(nodes: str) -> tuple[str, ...]:
 def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tuple[ReplicationJob, ...]:
     """Parse `/cluster/replication`."""
     homes = {guest.vmid: guest.node for guest in guests}
-    found = [parse(JobRow, row, asked) for row in rows(data, asked)]
-    return tuple(row.job(homes.get(row.guest, row.source)) for row in found)
+    return tuple(row.job(homes.get(row.guest, row.source)) for row in parse_rows(JobRow, data, asked))
 
 
 def parse_jobs_without_run(data: object, asked: str) -> dict[str, bool]:
     """Parse `/nodes/NODE/replication`."""
-    found = (parse(JobStatusRow, row, asked) for row in rows(data, asked))
-    return {row.id: bool(row.pid) for row in found if not row.last_sync}
+    return {row.id: bool(row.pid) for row in parse_rows(JobStatusRow, data, asked) if not row.last_sync}
 
 
 def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
@@ -415,7 +412,7 @@ def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
 
 def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task, ...]:
     """Parse `/cluster/tasks`. It keeps the last list of a node that has gone offline."""
-    found = (parse(TaskRow, row, asked) for row in rows(data, asked))
+    found = parse_rows(TaskRow, data, asked)
     return tuple(
         Task(node=row.node, kind=row.type, subject=row.id)
         for row in found
@@ -442,7 +439,7 @@ def _ceph_hosts(data: object, asked: str) -> Iterator[str]:
 
 def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | None]:
     """Fingerprint and end date of the API certificate, from `/nodes/N/certificates/info`."""
-    files = {row.filename: row for row in (parse(CertificateRow, each, asked) for each in rows(data, asked))}
+    files = {row.filename: row for row in parse_rows(CertificateRow, data, asked)}
     served = files.get(OWN_CERTIFICATE) or files.get(CLUSTER_CERTIFICATE)
     if served is None:
         raise unexpected(asked, "no API certificate")

@@ -9,7 +9,7 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.updates.versions import Versions
 from provd.proxmox.api.client import ApiClient
-from provd.proxmox.api.responses import parse, rows
+from provd.proxmox.api.responses import parse_rows
 from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
 
@@ -47,7 +47,7 @@ async def read_versions(member: ApiClient, node: str) -> Versions:
     """The packages that `pveversion -v` lists. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/apt/versions"
     asked = f"{member.name}{path}"
-    found = [parse(VersionRow, row, asked) for row in rows(await member.get(path), asked)]
+    found = parse_rows(VersionRow, await member.get(path), asked)
     versions = {row.Package: row.OldVersion for row in found if row.CurrentState == "Installed"}
     if not versions.get("pve-manager"):
         raise ClusterFailed(f"{asked} does not list pve-manager")
