@@ -180,8 +180,7 @@ class ClusterAdmin:
         return await read_replication(member, await read_guests(member, permissions), permissions)
 
     async def jobs_without_run(self, node: str, avoid: Collection[str] = ()) -> Mapping[str, bool]:
-        member, _ = await self._connection.reader(avoid=avoid)
-        return await read_jobs_without_run(member, node)
+        return await read_jobs_without_run(await self._reader(None, *avoid), node)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
         return await read_affinities(await self._reader(password))
@@ -364,8 +363,8 @@ class ClusterAdmin:
             return (await self._reader(None, avoid)).node_name
         return ""
 
-    async def _reader(self, password: Secret | None, avoid: str = "") -> ApiClient:
-        member, _ = await self._connection.reader(password, avoid={avoid})
+    async def _reader(self, password: Secret | None, *avoid: str) -> ApiClient:
+        member, _ = await self._connection.reader(password, avoid=avoid)
         return member
 
 

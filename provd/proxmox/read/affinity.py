@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from provd.domain.guests.migration import Affinity
-from provd.proxmox.api.client import ApiClient
+from provd.proxmox.api.client import HA_STATUS, ApiClient
 from provd.proxmox.api.responses import parse, rows, unexpected
 from provd.proxmox.read.survey import read_rule_replies
 
@@ -60,7 +60,7 @@ async def read_displaced(member: ApiClient, node: str) -> frozenset[int]:
 async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
     """Raises `ClusterFailed`."""
     asked = f"{member.name}/cluster/ha"
-    status = rows(await member.get("/cluster/ha/status/current"), asked)
+    status = rows(await member.get(HA_STATUS), asked)
     rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
     try:
         return affinities(

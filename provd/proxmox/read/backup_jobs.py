@@ -5,8 +5,8 @@ from collections.abc import Mapping, Sequence
 
 from attrs import frozen
 
-from provd.proxmox.read.guests import Run, output_of
-from provd.proxmox.read.migrations import Answers, migrations_command
+from provd.proxmox.read.guests import Run
+from provd.proxmox.read.migrations import query_cluster
 
 _JOBS = "/cluster/backup"
 
@@ -50,6 +50,6 @@ class BackupJobs:
 
 async def read_jobs(run: Run) -> BackupJobs:
     """Raises `ClusterFailed`."""
-    answers = Answers(await output_of(run, migrations_command("", (), [_JOBS])), "the cluster")
+    answers = await query_cluster(run, [_JOBS])
     pools = {one.vmid: one.pool for one in answers.table(_Resource, "/cluster/resources")}
     return BackupJobs(answers.table(BackupJob, _JOBS), pools)

@@ -16,11 +16,12 @@ from attrs import evolve, frozen
 from provd.domain.cluster.cluster import Guest, ReplicationJob
 from provd.domain.guests.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
+from provd.proxmox.api.client import HA_STATUS
 from provd.proxmox.api.responses import parse, parse_rows, unexpected, with_underscores
 from provd.proxmox.read.affinity import RuleRow, StatusRow, affinities
 from provd.proxmox.read.capacity import OpenNode, read_capacities
 from provd.proxmox.read.guest_config import GuestConfig
-from provd.proxmox.read.guests import output_of
+from provd.proxmox.read.guests import Run, output_of
 from provd.proxmox.read.refused_targets import refused_targets
 from provd.proxmox.read.survey_parse import ContentDirs, JobRow
 from provd.proxmox.ssh.shell import shell
@@ -61,7 +62,7 @@ for file in qemu-server/*.conf lxc/*.conf; do
 done
 """
 
-_RESOURCES, _STORAGES, _HA_STATUS = "/cluster/resources", "/storage", "/cluster/ha/status/current"
+_RESOURCES, _STORAGES = "/cluster/resources", "/storage"
 _REPLICATION = "/cluster/replication"
 _HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
 """A release may have only one of them."""
@@ -152,6 +153,11 @@ class Answers:
         return parse_rows(shape, data, self.asked + path)
 
 
+async def query_cluster(run: Run, paths: Iterable[str]) -> Answers:
+    """Read the cluster's resources, storages, HA and replication, and these API paths, in one command."""
+    return Answers(await output_of(run, migrations_command("", (), paths)), "the cluster")
+
+
 async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
     """All that is needed to place these guests of `node`. Raises `ClusterFailed` and `SshFailed`."""
     async with open_node(node) as session:
@@ -181,7 +187,7 @@ def _without_unused_paths(one: Migration, home: Capacity | str | None) -> Migrat
 def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
     """The command that asks `node` how its guests can move, and for `more` paths of the API."""
     each = [*map(_preconditions_path, guests), *more]
-    return shell(_ASK, GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, _REPLICATION, *_HA_RULES, *each)
+    return shell(_ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *each)
 
 
 def _preconditions_path(guest: Guest) -> str:
@@ -197,7 +203,7 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
     jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
     try:
-        services = affinities(answers.table(StatusRow, _HA_STATUS), rules)
+        services = affinities(answers.table(StatusRow, HA_STATUS), rules)
         each = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
         return Migrations(
             each=[_with_refusals(one, answers, services.get(one.guest.vmid, Affinity())) for one in each],

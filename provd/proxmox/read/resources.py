@@ -8,13 +8,7 @@ from attrs import field, frozen
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.migration import NO_GUESTS, Migrations
 from provd.proxmox.read.guests import Run, output_of
-from provd.proxmox.read.migrations import (
-    Answers,
-    ResourceRow,
-    migrations_command,
-    parse_migrations,
-    snippet_paths,
-)
+from provd.proxmox.read.migrations import Answers, ResourceRow, parse_migrations, query_cluster, snippet_paths
 from provd.proxmox.ssh.shell import shell
 
 _MAPPINGS = {kind: f"/cluster/mapping/{kind}" for kind in ("pci", "usb", "dir")}
@@ -59,7 +53,7 @@ class _StatusRow:
 
 async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
     """Any member knows them, also without quorum. Both functions raise `ClusterFailed`."""
-    answers = Answers(await output_of(run, migrations_command("", (), _MAPPINGS.values())), "the cluster")
+    answers = await query_cluster(run, _MAPPINGS.values())
     mappings, unread = set[tuple[str, str]](), {}
     for kind, path in _MAPPINGS.items():
         try:
