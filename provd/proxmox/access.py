@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 from ipaddress import ip_address
 
-from attrs import evolve, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.config.provisioning import Config, NewMachines, ProxmoxSection
 from provd.config.server_types import ServerTypes
@@ -40,21 +40,14 @@ class _Created:
     credentials: ClusterCredentials
 
 
+@define(eq=False, repr=False)
 class ClusterAccess:
-    def __init__(
-        self,
-        config: Config,
-        server_types: ServerTypes,
-        credentials: ClusterCredentials,
-        store: Store,
-        seal: Seal,
-    ) -> None:
-        self._config = config
-        self._server_types = server_types
-        self.from_files = credentials
-        self._store = store
-        self._seal = seal
-        self._opened: _Created | None = None
+    _config: Config
+    _server_types: ServerTypes
+    from_files: ClusterCredentials
+    _store: Store
+    _seal: Seal
+    _opened: _Created | None = field(init=False, default=None)
 
     def check(self) -> None:
         """Raises `ConfigError` if the cluster was created with another sealing key."""

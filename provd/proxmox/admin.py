@@ -10,7 +10,7 @@ from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 
 import trio
-from attrs import frozen
+from attrs import define, frozen
 
 from provd.config.provisioning import SshSection
 from provd.domain.cluster.baseline import Baseline
@@ -74,14 +74,12 @@ class CleanedUp:
     """The guests whose configurations were kept."""
 
 
+@define(eq=False, repr=False)
 class ClusterAdmin:
-    def __init__(
-        self, connection: ClusterConnection, keys: NodeKeys, ssh: SshSection, access: ClusterAccess
-    ) -> None:
-        self._connection = connection
-        self._keys = keys
-        self._ssh = ssh
-        self._access = access
+    _connection: ClusterConnection
+    _keys: NodeKeys
+    _ssh: SshSection
+    _access: ClusterAccess
 
     @property
     def key(self) -> KeyPair | None:
