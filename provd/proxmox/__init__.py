@@ -1,1 +1,6 @@
-"""The Proxmox VE cluster: its status, and how hosts join and leave it without costing it its quorum."""
+"""The client for Proxmox VE: credentials, connections to the nodes through the API and SSH, readers and
+commands.
+
+It does not decide when the cluster changes. Joins, drains and removals are in `provd.cluster`, the models and
+rules in `provd.domain`, and the SQL in `provd.store`.
+"""

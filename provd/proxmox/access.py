@@ -1,4 +1,4 @@
-"""Which cluster the hosts join, and provd's credentials for it.
+"""Tells which cluster the hosts join, and holds provd's credentials for it.
 
 It is the existing cluster of the configuration, or else the one that provd creates or connects. The latter
 can appear at any time, so everything reads these values at each use. The configured cluster can be connected
@@ -33,7 +33,7 @@ _KEY, _TOKEN = "created_cluster/key", "created_cluster/token"  # contexts of sea
 
 @frozen
 class _Created:
-    """A row with its secrets decrypted."""
+    """The stored record of a created or connected cluster, with its secrets decrypted."""
 
     row: CreatedCluster
     section: ProxmoxSection
@@ -42,6 +42,8 @@ class _Created:
 
 @define(eq=False, repr=False)
 class ClusterAccess:
+    """The current cluster's address and provd's credentials, from the configuration or from the database."""
+
     _config: Config
     _server_types: ServerTypes
     from_files: ClusterCredentials
@@ -50,7 +52,7 @@ class ClusterAccess:
     _opened: _Created | None = field(init=False, default=None)
 
     def check(self) -> None:
-        """Raises `ConfigError` if the cluster was created with another sealing key."""
+        """Raise `ConfigError` if the cluster's stored credentials are encrypted with another database key."""
         if self.is_lost:
             raise ConfigError(
                 "the credentials for the cluster that provd created are encrypted with another database key",
@@ -59,35 +61,46 @@ class ClusterAccess:
 
     @property
     def is_lost(self) -> bool:
-        """Whether the sealing key does not open the credentials. The cluster stays, so that checks block."""
+        """Whether the database key cannot decrypt the stored credentials.
+
+        The cluster stays, so that checks block.
+        """
         created = self._created()
         return created is not None and created.credentials.key is None
 
     @property
     def section(self) -> ProxmoxSection:
+        """The `proxmox` settings, with the address and fingerprint of a created or connected cluster if there
+        is one.
+        """
         created = self._created()
         return created.section if created is not None else self._config.proxmox
 
     @property
     def credentials(self) -> ClusterCredentials:
+        """The credentials of the created or connected cluster, or else those from the configured files."""
         created = self._created()
         return created.credentials if created is not None else self._configured()
 
     def _configured(self) -> ClusterCredentials:
-        """Those of the files. A renewed token applies until its file has another one."""
+        """Return the credentials from the files.
+
+        A renewed token replaces theirs until its file has another one.
+        """
         sealed = self._store.read_cached(own_access.sealed_token)
         if sealed is not None:
             with suppress(StoreError):
-                return evolve(self.from_files, token=self._open_token(sealed, self._successor))
+                return evolve(self.from_files, token=self._open_token(sealed, self._renewed_token_context))
         return self.from_files
 
     @property
-    def _successor(self) -> str:
-        """The context of a renewed token."""
+    def _renewed_token_context(self) -> str:
+        """The encryption context of a renewed token. It depends on the token in the file that it replaces."""
         token = self.from_files.token
         return f"own_access/{self._seal.token(token.header if token is not None else '').reveal()}"
 
     def _open_token(self, sealed: bytes, context: str) -> ApiToken:
+        """Decrypt and parse a stored API token. Raises `StoreError` if the key or the context is wrong."""
         return ApiToken.parse(Secret(self._seal.open(sealed, context).decode()))
 
     @property
@@ -105,7 +118,7 @@ class ClusterAccess:
 
     @property
     def configured_fingerprint(self) -> str:
-        """Empty: the configuration names no cluster."""
+        """The certificate fingerprint in the configuration file. Empty if that names no cluster."""
         return self._config.proxmox.join_fingerprint
 
     def is_configured(self, fingerprint: str) -> bool:
@@ -116,10 +129,11 @@ class ClusterAccess:
 
     @property
     def exists(self) -> bool:
+        """Whether provd has a cluster: one that is configured, connected or already created."""
         return self.section.existing_node is not None
 
     def joins(self, host: Host, db: Db | None = None) -> bool:
-        """Whether `host` is or is to be a member of the cluster. A transaction passes its `db`."""
+        """Whether `host` is or is to be a node of the cluster. A transaction passes its `db`."""
         created = self.created if db is None else created_cluster.get(db)
         clustered = self._config.proxmox.existing_node is not None or created is not None
         if not clustered or not self._server_types.is_standalone(host):
@@ -129,11 +143,11 @@ class ClusterAccess:
         return self._store.read(is_member) if db is None else is_member(db)
 
     def can_log_in(self, host: Host) -> bool:
-        """Whether the host is a ready member, and provd has an SSH key for the cluster."""
+        """Whether the host is a ready node, and provd has an SSH key for the cluster."""
         return host.state is State.READY and self.joins(host) and self.credentials.key is not None
 
     def creates(self, host: Host) -> bool:
-        """Whether `host` is the first member of a new cluster, and has not finished to create it."""
+        """Whether `host` is the first node of a new cluster, and has not finished to create it."""
         created = self.created
         return created is not None and created.first_host == host.id
 
@@ -157,7 +171,11 @@ class ClusterAccess:
         return token is not None and token.name.startswith(f"{self.own_user}!")
 
     def plan(self, db: Db, name: str, first_host: HostId | None, key: KeyPair | None = None) -> None:
-        """`first_host` will create the cluster, and all other hosts join it. None: it exists, with `key`."""
+        """Store a cluster with its SSH key, which is new unless `key` is given.
+
+        `first_host` will create the cluster, and all other hosts join it. With None, the cluster exists
+        already.
+        """
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
         row, former = (
             CreatedCluster(name=name, first_host=first_host, sealed_key=sealed),
@@ -168,6 +186,7 @@ class ClusterAccess:
         created_cluster.put(db, row)
 
     def set_created(self, db: Db, address: IPAddress | str, fingerprint: str, token: ApiToken) -> None:
+        """Complete the record from `plan` with a node's address, its certificate and provd's API token."""
         row = created_cluster.get(db)
         assert row is not None, "a plan is only deleted while no host creates the cluster"
         sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
@@ -177,20 +196,27 @@ class ClusterAccess:
         accounts.add_certificates(db, [fingerprint])
 
     def set_token(self, db: Db, token: ApiToken) -> None:
-        """Use it from now on, also in place of one from a file."""
+        """Store a new API token, encrypted. It is used from then on, also in place of one from a file."""
         text, row = token.text.reveal().encode(), self.created
         if row is None:
-            own_access.set_sealed_token(db, self._seal.seal(text, self._successor))
+            own_access.set_sealed_token(db, self._seal.seal(text, self._renewed_token_context))
         elif (row := created_cluster.get(db)) is not None:
             created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
     def identify_by(self, db: Db, member: KnownNode) -> None:
-        """Recognize the cluster by another member or certificate. A configured one only for the sign-in."""
+        """Make this node's address and certificate those by which provd recognizes the cluster.
+
+        For a cluster from the configuration file, that only applies to the sign-in.
+        """
         if (row := created_cluster.get(db)) is not None and row.exists:
             created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
         accounts.add_certificates(db, [member.fingerprint])
 
     def _created(self) -> _Created | None:
+        """Return the created or connected cluster with its decrypted credentials, or None.
+
+        The result is cached.
+        """
         row = self.created
         if row is None:
             return None
@@ -199,7 +225,10 @@ class ClusterAccess:
         return self._opened
 
     def _open(self, row: CreatedCluster) -> _Created:
-        """Without token and key if the sealing key was replaced."""
+        """Decrypt a cluster's record.
+
+        The result has no token and no SSH key if the database key was replaced.
+        """
         credentials = ClusterCredentials(password=self.from_files.password)
         with suppress(StoreError):
             token = self._open_token(row.sealed_token, _TOKEN) if row.sealed_token is not None else None

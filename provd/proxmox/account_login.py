@@ -44,7 +44,7 @@ class Realm:
 
 @frozen
 class LoginNode:
-    """A node that has just responded."""
+    """A node that has just responded, with its authentication realms."""
 
     node: Candidate
     realms: Mapping[str, Realm]
@@ -52,6 +52,8 @@ class LoginNode:
 
 @frozen(eq=False)
 class AccountLogin:
+    """Checks a user's Proxmox VE login against a node of the cluster, for the sign-in to provd."""
+
     connection: ClusterConnection
     store: Store
     is_on: Callable[[], bool] = lambda: True
@@ -63,12 +65,15 @@ class AccountLogin:
 
     @property
     def sees_quorum(self) -> bool:
-        """At provd's last look. False also if it could not read the cluster, or has never looked."""
+        """Whether an online node had quorum at provd's last check.
+
+        False also if it could not read the cluster, or has never checked.
+        """
         readings = self.store.read(node_readings.everyone).values()
-        return any(one.contact is Contact.ONLINE and one.quorate for one in readings)
+        return any(reading.contact is Contact.ONLINE and reading.quorate for reading in readings)
 
     def nodes(self) -> list[Candidate]:
-        """Those that may get a password, in the order in which to ask them.
+        """Return the nodes that may be sent a password, in the order in which to ask them.
 
         These are the nodes that the cluster has listed last, unless provd has removed or is installing them.
         One that is cut off misses changes of the accounts. It is left out while the others have quorum, and
@@ -80,29 +85,35 @@ class AccountLogin:
         ours, gone, installing = self.store.read(
             lambda db: (accounts.certificates(db), departures.gone(db), being_installed(db))
         )
-        listed = [one for one in self.connection.known.listed_last() if one.fingerprint in ours]
-        found = [Candidate(one.name, one.address, one.fingerprint) for one in listed]
+        listed = [node for node in self.connection.known.listed_last() if node.fingerprint in ours]
+        found = [Candidate(node.name, node.address, node.fingerprint) for node in listed]
         configured = Candidate("", str(section.existing_node), section.join_fingerprint)
         usable = (
-            one
-            for one in found or [configured]
-            if one.name.lower() not in gone and one.address not in installing
+            node
+            for node in found or [configured]
+            if node.name.lower() not in gone and node.address not in installing
         )
         readings = self.store.read(node_readings.everyone)
         away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
         if self.sees_quorum:
-            usable = (one for one in usable if one.name.lower() not in away)
-        return sorted(usable, key=lambda one: (one.name.lower() in away, one.address != configured.address))
+            usable = (node for node in usable if node.name.lower() not in away)
+        return sorted(
+            usable, key=lambda node: (node.name.lower() in away, node.address != configured.address)
+        )
 
     async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:
-        """The first node that responds with its pinned certificate. It gets no secret yet."""
-        nodes = [one for one in self.nodes() if one not in without]
+        """Return the first of `nodes()` that responds with its pinned certificate, or None.
+
+        It gets no secret yet.
+        """
+        nodes = [node for node in self.nodes() if node not in without]
         found: dict[Candidate, LoginNode] = {}
         asked = {node: trio.Event() for node in nodes}
 
         async def ask(node: Candidate) -> None:
+            """Record the node with its realms if it responds in time, and signal that it was asked."""
             with suppress(ClusterFailed), trio.move_on_after(FIND_SECONDS):
-                found[node] = LoginNode(node, {one.realm: one for one in await self._realms(node)})
+                found[node] = LoginNode(node, {realm.realm: realm for realm in await self._realms(node)})
             asked[node].set()
 
         async with trio.open_nursery() as nursery:
@@ -117,16 +128,20 @@ class AccountLogin:
     async def request_ticket(
         self, node: Candidate, account: str, secret: Secret, challenge: str = ""
     ) -> Ticket | None:
-        """Like `Member.request_ticket`. Raises `ClusterFailed`."""
+        """Log in to `node` as `account`, and return the ticket, or None if the login is rejected.
+
+        With the ticket of a `challenge`, `secret` is the second factor. Raises `ClusterFailed`.
+        """
         if node not in self.nodes():
             raise ClusterFailed(f"{node} is no longer a node of the cluster")
         with trio.move_on_after(LOGIN_SECONDS):
-            async with connect(node.address, self.connection.section.api_port, node.fingerprint) as member:
-                return await member.request_ticket(secret, user=account, challenge=challenge)
+            async with connect(node.address, self.connection.section.api_port, node.fingerprint) as api:
+                return await api.request_ticket(secret, user=account, challenge=challenge)
         raise ClusterFailed(f"{node} did not respond within {LOGIN_SECONDS:.0f} s")
 
     async def _realms(self, node: Candidate) -> Sequence[Realm]:
-        async with connect(node.address, self.connection.section.api_port, node.fingerprint) as member:
-            asked = f"{member.name}/access/domains"
-            data = read_response(await member.send("GET", "/access/domains"), asked)
+        """Read a node's authentication realms, which needs no login."""
+        async with connect(node.address, self.connection.section.api_port, node.fingerprint) as api:
+            asked = f"{api.name}/access/domains"
+            data = read_response(await api.send("GET", "/access/domains"), asked)
         return parse_rows(Realm, data, asked)

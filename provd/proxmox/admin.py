@@ -1,4 +1,4 @@
-"""Changes to the cluster, made through another member than the one that they affect.
+"""Reads and changes the cluster, through another node than the one that a change affects.
 
 Removing a node works through the API with root's password, or over SSH with provd's own key. For maintenance
 mode, expected votes and the clean-up, Proxmox VE 9 only has command line tools, which need the SSH key.
@@ -52,12 +52,12 @@ from provd.system.keys import KeyPair
 from provd.system.ssh import Completed, Session, connect, learn_host_key
 
 LOGIN_SECONDS = 10.0
-"""Time limit for the SSH login on one member, before the next one is tried."""
+"""Time limit for the SSH login on one node, before the next one is tried."""
 
 NO_KEY = "provd has no SSH key to the cluster: run `provd cluster connect`"
 
 PIECE = 512 << 10
-"""Bytes. The output of one command is limited."""
+"""How many bytes of a file one command reads. The output of a command is limited."""
 READ_PIECE = """\
 file="${PROVD_ROOT:-}$1"
 [ -r "$file" ] || { echo "there is no such file" >&2; exit 1; }
@@ -67,15 +67,20 @@ tail -c "+$2" "$file" | head -c "$3" | base64 -w 0
 
 @frozen(kw_only=True)
 class CleanedUp:
+    """The result of removing a former node's files from /etc/pve."""
+
     copy: str = ""
-    """The backup of the removed files on `member`; empty if there were none."""
+    """The path of the backup of the removed files. Empty if there were none."""
     member: str = ""
+    """The node that did the clean-up and has the backup."""
     guests: tuple[str, ...] = ()
     """The guests whose configurations were kept."""
 
 
 @define(eq=False, repr=False)
 class ClusterAdmin:
+    """Runs queries and administrative commands on the cluster, through the API or over SSH as root."""
+
     _connection: ClusterConnection
     _keys: NodeKeys
     _ssh: SshSection
@@ -83,10 +88,12 @@ class ClusterAdmin:
 
     @property
     def key(self) -> KeyPair | None:
+        """provd's SSH key for root on the nodes, or None if it has none."""
         return self._access.credentials.key
 
     @property
     def servers(self) -> Servers:
+        """What provd has stored about the infrastructure guests."""
         return self._connection.servers
 
     @property
@@ -104,7 +111,7 @@ class ClusterAdmin:
     async def cluster(
         self, password: Secret | None, *, avoid: str = "", certificates: bool = False
     ) -> Cluster:
-        """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`.
+        """Read the cluster's nodes and votes through a node other than `avoid`. Raises `ClusterFailed`.
 
         With `certificates`, it stores those of the nodes again even if it has just done so.
         """
@@ -114,20 +121,27 @@ class ClusterAdmin:
     async def overview(
         self, avoid: Collection[str] = ()
     ) -> tuple[Cluster, Sequence[Guest], Sequence[HaService], Sequence[ReplicationJob]]:
-        """All from one member. Without quorum, each search for a member also waits for the dead ones."""
+        """Read the cluster, its guests, HA services and replication jobs through one node that is not in
+        `avoid`.
+
+        One node serves all, because without quorum each search for a node also waits for the dead ones.
+        """
         reached = await self._connection.reach_again(avoid=avoid)
-        cluster, member = await _cluster_of(reached), reached.member
-        services, permissions = await read_ha_services(member, reached.status.ha_reply), SharedAnswers()
-        guests = await read_guests(member, permissions)
-        return cluster, guests, services, await read_replication(member, guests, permissions)
+        cluster, api = await _cluster_of(reached), reached.member
+        services, permissions = await read_ha_services(api, reached.status.ha_reply), SharedAnswers()
+        guests = await read_guests(api, permissions)
+        return cluster, guests, services, await read_replication(api, guests, permissions)
 
     async def add_node(self, name: str, options: Mapping[str, str], password: Secret | None) -> CorosyncFiles:
-        """`pvecm addnode`; returns what `name` needs to take part. Raises `ClusterFailed`."""
+        """Add a node to the cluster as `pvecm addnode` does, and return the corosync files that it needs.
+
+        It uses the API if `password` logs in as root, or else SSH. Raises `ClusterFailed`.
+        """
         options = {"apiversion": "1", **options}
         if password is not None:
-            member = await self._connection.member(password, avoid={name})
-            if member.is_root:
-                return await member.add_node(name, options)
+            api = await self._connection.member(password, avoid={name})
+            if api.is_root:
+                return await api.add_node(name, options)
         done = await self.run(join_commands.addnode_command(name, options), avoid=name)
         with suppress(ValueError):
             conf, authkey = map(b64decode, done.stdout.split("\n")[-2:])
@@ -136,9 +150,9 @@ class ClusterAdmin:
         raise ClusterFailed(f"the cluster has added {name}, but did not send corosync.conf and its key")
 
     async def compare_certificate(self, name: str, address: IPAddress, password: Secret | None) -> None:
-        """Check the certificate of the new member `name`.
+        """Check the certificate of the new node `name`.
 
-        Raises `CertificateChanged` if it serves another one than the other members know, and `ClusterFailed`
+        Raises `CertificateChanged` if it serves another one than the other nodes know, and `ClusterFailed`
         if they cannot be compared.
         """
         reached = await self._connection.reach(password, avoid={name})
@@ -149,75 +163,91 @@ class ClusterAdmin:
         self._connection.certificates.has_joined(str(address))
 
     def node_to_avoid(self, name: str) -> str:
-        """The member that must not speak about `name`. Empty: it is the only one, so it has to."""
+        """Return the node that must not be asked about `name`: that node itself, or none if it is the only
+        one.
+        """
         return name if len(self._connection.known.listed_last()) > 1 else ""
 
     async def fencing(self, name: str) -> Fencing:
-        """For a restart of the member `name`."""
-        member, ha_reply = await self._connection.reader(avoid={self.node_to_avoid(name)})
-        return await read_fencing(member, name, ha_reply)
+        """Return the state of the HA watchdogs for a reboot of the node `name`."""
+        api, ha_reply = await self._connection.reader(avoid={self.node_to_avoid(name)})
+        return await read_fencing(api, name, ha_reply)
 
     async def services_on(self, name: str, password: Secret | None) -> list[HaService]:
-        """Return the HA services of a node. Another member answers, if there is one."""
+        """Return the HA services of a node. Another node answers, if there is one."""
         services = await self.services(password, avoid=self.node_to_avoid(name))
         return [service for service in services if service.node.lower() == name.lower()]
 
     async def services(self, password: Secret | None, *, avoid: str = "") -> Sequence[HaService]:
+        """Return the HA services of the whole cluster, as seen by a node other than `avoid`."""
         return await read_ha_services(*await self._connection.reader(password, avoid={avoid}))
 
     async def guests(self, password: Secret | None, *, avoid: str) -> Sequence[Guest]:
-        """The guests of the whole cluster, as seen by a member other than `avoid`."""
+        """Return the guests of the whole cluster, as seen by a node other than `avoid`."""
         return await read_guests(await self._reader(password, avoid))
 
     async def versions(self, name: str, password: Secret | None, *, avoid: str) -> Versions:
-        """Of the packages of Proxmox VE on the member `name`."""
+        """Return the versions of the Proxmox VE packages on the node `name`, read through a node other than
+        `avoid`.
+        """
         return await read_versions(await self._reader(password, avoid), name)
 
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
-        member, permissions = await self._reader(password, avoid), SharedAnswers()
-        return await read_replication(member, await read_guests(member, permissions), permissions)
+        api, permissions = await self._reader(password, avoid), SharedAnswers()
+        return await read_replication(api, await read_guests(api, permissions), permissions)
 
     async def jobs_without_run(self, node: str, avoid: Collection[str] = ()) -> Mapping[str, bool]:
+        """Return the replication jobs of which `node` knows no successful run, and whether each runs now."""
         return await read_jobs_without_run(await self._reader(None, *avoid), node)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
+        """Return the placement rules of each guest that HA manages, by its ID."""
         return await read_affinities(await self._reader(password))
 
     async def displaced_from(self, name: str, password: Secret | None) -> frozenset[int]:
+        """Return the IDs of the guests that HA moves back when the maintenance of the node `name` ends."""
         return await read_displaced(await self._reader(password, name), name)
 
     async def remove_node(self, name: str, password: Secret | None) -> None:
         """Run `pvecm delnode`. It fails if the node was removed before."""
         if password is not None:
-            member = await self._connection.member(password, avoid={name})
-            if member.is_root:
-                await member.delete_node(name)
+            api = await self._connection.member(password, avoid={name})
+            if api.is_root:
+                await api.delete_node(name)
                 return
         await self.run(leave_commands.delnode_command(name), avoid=name)
 
     async def clean_up(self, name: str, stamp: str, *, keep_settings: bool = False) -> CleanedUp:
-        """Remove the files of a removed node in /etc/pve, after a backup."""
-        async with self._shell(avoid=name) as (member, session):
+        """Remove the files of a removed node in /etc/pve, after a backup. Its directory stays if it has
+        guests.
+
+        `stamp` is part of the backup's name. `keep_settings` keeps its firewall rules, options and own
+        certificate.
+        """
+        async with self._shell(avoid=name) as (node, session):
             done = await session.run(leave_commands.tidy_command(name, stamp, keep_settings=keep_settings))
             if done.exit_status not in (0, leave_commands.GUESTS_THERE):
-                raise _refused(member, "the clean-up", done)
-        said = dict(line.partition(" ")[::2] for line in done.stdout.splitlines())
+                raise _refused(node, "the clean-up", done)
+        facts = dict(line.partition(" ")[::2] for line in done.stdout.splitlines())
         return CleanedUp(
-            copy=said.get("copy", ""), member=member, guests=tuple(said.get("guests", "").split())
+            copy=facts.get("copy", ""), member=node, guests=tuple(facts.get("guests", "").split())
         )
 
     async def forget_in_ha_rules(self, name: str, password: Secret | None) -> list[str]:
-        """Remove a node from all HA rules and groups, and return their old values as messages. Needs
-        root's password or the SSH key."""
-        member = await self._connection.member(password, avoid={name})
-        rules = [rule for rule in await read_ha_rules(member) if name in rule.nodes]
-        run = None if member.is_root or self.key is None else partial(self.run, avoid=name)
-        return [await forget_node(member, rule, name, run) for rule in rules]
+        """Remove a node from all HA rules and groups, and return messages with their old values.
+
+        Needs root's password or the SSH key.
+        """
+        api = await self._connection.member(password, avoid={name})
+        rules = [rule for rule in await read_ha_rules(api) if name in rule.nodes]
+        run = None if api.is_root or self.key is None else partial(self.run, avoid=name)
+        return [await forget_node(api, rule, name, run) for rule in rules]
 
     async def is_in_maintenance(self, name: str, password: Secret | None) -> bool:
         return name in await read_ha_maintenance(await self._reader(password, name))
 
     async def set_maintenance(self, name: str, *, on: bool) -> None:
+        """Turn the HA maintenance mode of the node `name` on or off, through another node."""
         await self.run(leave_commands.maintenance_command(name, on=on), avoid=name)
 
     async def expect_votes(self, votes: int, *, avoid: str, password: Secret | None = None) -> None:
@@ -225,43 +255,54 @@ class ClusterAdmin:
         await self.run_in_any_shell(leave_commands.expected_command(votes), avoid=avoid, password=password)
 
     async def uses_ha(self, password: Secret | None, *, avoid: str) -> bool:
+        """Whether the cluster has any HA service."""
         return bool(await self.services(password, avoid=avoid))
 
     async def run_in_any_shell(self, command: str, *, avoid: str, password: Secret | None) -> Completed:
-        """Like `run`. Without an SSH key it uses the web shell, with the limits of `run_as_root`."""
+        """Run a command as root on a node other than `avoid`. Raises `ClusterFailed`, also if the command
+        fails.
+
+        Without an SSH key it uses the web shell, with the limits of `run_as_root`.
+        """
         if self.key is not None:
             return await self.run(command, avoid=avoid)
-        member = await self._connection.member(password, avoid={avoid})
-        if not member.is_root:
+        api = await self._connection.member(password, avoid={avoid})
+        if not api.is_root:
             raise ClusterFailed(NO_KEY)
-        done = await run_as_root(member, command)
+        done = await run_as_root(api, command)
         if done.exit_status != 0:
-            raise _refused(member.name, "the command", done)
+            raise _refused(api.name, "the command", done)
         return done
 
     async def run(self, command: str, *, avoid: str = "") -> Completed:
-        """On any member except `avoid`. Raises `ClusterFailed`, also if the command fails."""
-        async with self._shell(avoid=avoid) as (member, session):
+        """Run a command over SSH on any node except `avoid`.
+
+        Raises `ClusterFailed`, also if the command fails.
+        """
+        async with self._shell(avoid=avoid) as (node, session):
             done = await session.run(command)
         if done.exit_status != 0:
-            raise _refused(member, "the command", done)
+            raise _refused(node, "the command", done)
         return done
 
     @asynccontextmanager
     async def open_node(self, name: str) -> AsyncIterator[Session]:
-        """A root session on the member with that name, perhaps of a kept login. Raises `SshFailed`."""
-        member = next(
-            (one for one in self._connection.remembered() if one.name.lower() == name.lower()), None
+        """Open an SSH session as root on the node with that name, or reuse a kept one. Raises `SshFailed`."""
+        node = next(
+            (known for known in self._connection.remembered() if known.name.lower() == name.lower()), None
         )
-        if self.key is None or member is None:
+        if self.key is None or node is None:
             raise SshFailed(
                 f"provd has no SSH key for {name}, or does not know its address. See `provd cluster check`"
             )
-        async with self._connect(member, self.key) as session:
+        async with self._connect(node, self.key) as session:
             yield session
 
     async def ask(self, name: str, command: str, stdin: bytes = b"", *, seconds: float) -> Completed:
-        """Run a command once on the member with that name. Raises `ClusterFailed`, and `HostKeyMismatch`."""
+        """Run a command once on the node with that name, within `seconds`.
+
+        The caller checks the exit status. Raises `ClusterFailed` and `HostKeyMismatch`.
+        """
         try:
             with trio.fail_after(seconds):
                 async with self.open_node(name) as session:
@@ -272,11 +313,13 @@ class ClusterAdmin:
             raise ClusterFailed(str(exc) or f"{name} does not answer over SSH") from exc
 
     async def migrations(self, node: str, guests: Sequence[Guest]) -> Migrations:
-        """How these guests of one node can move. Raises `ClusterFailed` and `SshFailed`."""
+        """Read how these guests of one node can migrate. Raises `ClusterFailed` and `SshFailed`."""
         return await read_migrations(self.open_node, node, guests)
 
     async def machine_of(self, name: str) -> Machine | None:
-        """What the running system of a member reports about its machine. None: provd could not log in."""
+        """Read a running node's hardware and disk contents over SSH. Returns None if SSH fails or takes too
+        long.
+        """
         with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS):
             async with self.open_node(name) as session:
                 return parse_machine(await session.run(describe_command()))
@@ -287,30 +330,36 @@ class ClusterAdmin:
 
         `node` is from a full survey, or from `cluster` with `certificates`.
         """
-        member = next((one for one in self._connection.remembered() if one.name == node.name), None)
-        if member is None:
+        known = next((other for other in self._connection.remembered() if other.name == node.name), None)
+        if known is None:
             return False
         host_key = ""
         if node.online and baseline.host_keys:
             with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS):
-                host_key = (await learn_host_key(member.address, self._ssh.port)).line
-        return baseline.is_reinstalled(member.fingerprint, host_key)
+                host_key = (await learn_host_key(known.address, self._ssh.port)).line
+        return baseline.is_reinstalled(known.fingerprint, host_key)
 
     async def read_file(self, path: str) -> bytes:
-        """A file that all members have. Raises `ClusterFailed`."""
+        """Return the content of a file that all nodes have, read over SSH from any of them.
+
+        Raises `ClusterFailed`.
+        """
         content = b""
-        async with self._shell() as (member, session):
+        async with self._shell() as (node, session):
             while True:
                 done = await session.run(shell(READ_PIECE, path, str(len(content) + 1), str(PIECE)))
                 if done.exit_status != 0:
-                    raise _refused(member, f"reading {path}", done)
+                    raise _refused(node, f"reading {path}", done)
                 if not done.stdout:
                     return content
                 content += b64decode(done.stdout)
 
     @asynccontextmanager
     async def _shell(self, *, avoid: str = "") -> AsyncIterator[tuple[str, Session]]:
-        """A root session on any member that accepts the key, and its name. Raises `ClusterFailed`."""
+        """Open a root session on any node except `avoid`, and yield the node's name with it.
+
+        Raises `ClusterFailed`.
+        """
         if self.key is None:
             raise ClusterFailed(NO_KEY)
         async with AsyncExitStack() as stack:
@@ -321,31 +370,36 @@ class ClusterAdmin:
                 raise ClusterFailed(str(exc)) from exc
 
     async def _enter(self, stack: AsyncExitStack, key: KeyPair, avoid: str) -> tuple[str, Session]:
+        """Log in to the first known node that accepts the key, and return its name and the session.
+
+        A node with quorum is tried first, and `avoid` never. `stack` closes the session. Raises
+        `ClusterFailed`.
+        """
         failures: list[str] = []
         quorate = await self._quorate_node(avoid)
-        for member in sorted(self._connection.remembered(), key=lambda one: one.name != quorate):
-            if member.name.lower() == avoid.lower():
+        for node in sorted(self._connection.remembered(), key=lambda node: node.name != quorate):
+            if node.name.lower() == avoid.lower():
                 continue
             try:
                 with trio.fail_after(LOGIN_SECONDS):
-                    return member.name, await stack.enter_async_context(self._connect(member, key))
+                    return node.name, await stack.enter_async_context(self._connect(node, key))
             except SshFailed as exc:
                 failures.append(str(exc))
             except trio.TooSlowError:
-                failures.append(f"SSH to {member.name} at {member.address}: no response")
+                failures.append(f"SSH to {node.name} at {node.address}: no response")
         raise ClusterFailed("; ".join(failures) or "no other node of the cluster is known")
 
     @asynccontextmanager
     async def _connect(self, member: KnownNode, key: KeyPair) -> AsyncIterator[Session]:
-        """Raises `SshFailed`."""
+        """Open or reuse an SSH session on this node, and verify its host key. Raises `SshFailed`."""
         host_keys = await self._keys.of(member)
         async with AsyncExitStack() as stack:
             parameters = (member.address, self._ssh.port, self._ssh.user, key, host_keys)
-            way = self._connection.ssh_logins.lend(
+            login = self._connection.ssh_logins.lend(
                 member.name, key, parameters, partial(connect, *parameters)
             )
             try:
-                session = await stack.enter_async_context(way)
+                session = await stack.enter_async_context(login)
             except HostKeyMismatch as exc:
                 if host_keys != member.ssh_host_keys:
                     raise
@@ -356,17 +410,22 @@ class ClusterAdmin:
             yield session
 
     async def _quorate_node(self, avoid: str) -> str:
-        """The name of a member with quorum. Others can have an outdated /etc/pve."""
+        """Return the name of a node other than `avoid`, if possible one with quorum. Empty if none answers.
+
+        Nodes without quorum can have an outdated /etc/pve.
+        """
         with suppress(ClusterFailed):
             return (await self._reader(None, avoid)).node_name
         return ""
 
     async def _reader(self, password: Secret | None, *avoid: str) -> ApiClient:
-        member, _ = await self._connection.reader(password, avoid=avoid)
-        return member
+        """Return a logged-in API client for a node that is not in `avoid`, if possible one with quorum."""
+        api, _ = await self._connection.reader(password, avoid=avoid)
+        return api
 
 
 async def _cluster_of(reached: Reached) -> Cluster:
+    """Read the nodes and votes through a reached node. Raises `ClusterFailed` if it is in no cluster."""
     cluster = await read_cluster(reached.member, reached.status)
     if cluster is None:
         raise ClusterFailed(
@@ -377,5 +436,6 @@ async def _cluster_of(reached: Reached) -> Cluster:
 
 
 def _refused(member: str, what: str, done: Completed) -> ClusterFailed:
-    said = one_line(done.stderr.strip() or done.stdout.strip() or "no output")
-    return ClusterFailed(f"{what} failed on {member}: {said} (exit status {done.exit_status})")
+    """Return the error for a command that has failed on a node, with its output and exit status."""
+    output = one_line(done.stderr.strip() or done.stdout.strip() or "no output")
+    return ClusterFailed(f"{what} failed on {member}: {output} (exit status {done.exit_status})")

@@ -1,4 +1,4 @@
-"""Explains and reports that a member serves another certificate than the known one."""
+"""Explains and reports that a node serves another certificate than the known one."""
 
 from collections.abc import Iterable
 from datetime import datetime, timedelta
@@ -21,6 +21,8 @@ measured."""
 
 
 class CertificateChanges:
+    """Explains an unexpected API certificate of a node, and reports it in the activity log."""
+
     def __init__(self, access: ClusterAccess, known: KnownNodes, store: Store, fleet: Fleet) -> None:
         self._access = access
         self._known = known
@@ -29,13 +31,16 @@ class CertificateChanges:
         self._warned: dict[tuple[str, str], datetime] = {}
         """When provd last warned about a certificate at an address."""
         self._joined: dict[str, datetime] = {}
-        """When the member at an address joined."""
+        """When the node at an address joined."""
 
     def has_joined(self, address: str) -> None:
-        """Do not warn if the new member at `address` still serves its former certificate."""
+        """Do not warn if the new node at `address` still serves its former certificate."""
         self._joined[address] = now()
 
     def explain(self, candidate: Candidate, exc: CertificateChanged) -> ClusterFailed:
+        """Return the error for a node with an unexpected certificate, with advice if it is the configured
+        node.
+        """
         if not candidate.configured:
             return exc
         if self._access.created is None:
@@ -48,12 +53,15 @@ class CertificateChanges:
     async def warn(
         self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: ApiClient
     ) -> None:
-        """Report changed certificates, each once per day."""
-        confirmed = {(one.address, one.fingerprint) for one in self._known.remembered()}
+        """Write changed certificates to the activity log, each once per day.
+
+        `served_by` is the node that answered.
+        """
+        confirmed = {(node.address, node.fingerprint) for node in self._known.remembered()}
         for candidate, exc in changed:
             key = (candidate.address, exc.actual)
             if candidate.configured and key in confirmed and self._access.created is not None:
-                continue  # `KnownMembers` has stored it
+                continue  # `KnownNodes` has stored it
             joined = self._joined.get(candidate.address)
             is_new = joined is not None and now() - joined < RELOADS_FOR
             if key not in confirmed and (is_new or candidate.address in self._store.read(being_installed)):
@@ -78,16 +86,20 @@ class CertificateChanges:
             )
 
 
-def _outdated(member: str, exc: CertificateChanged) -> ClusterFailed:
+def _outdated(node: str, exc: CertificateChanged) -> ClusterFailed:
+    """Return the error that tells the operator to update `proxmox.join_fingerprint`."""
     return ClusterFailed(
-        f"the certificate of {member} does not match proxmox.join_fingerprint: expected {exc.expected}, but "
+        f"the certificate of {node} does not match proxmox.join_fingerprint: expected {exc.expected}, but "
         f"it has {exc.actual}. If it was renewed, compare it with the output of `pvenode cert info` on that "
         "node, then update proxmox.join_fingerprint"
     )
 
 
 def being_installed(db: Db) -> set[str]:
-    """The addresses of hosts whose new system has a certificate of its own until it has joined."""
-    installed = [one for one in hosts.everyone(db) if one.state in ANSWERED]
-    static = (one.options.address.cidr.ip for one in installed if one.options.address is not None)
-    return {str(address) for address in (*static, *(one.ip for one in installed)) if address is not None}
+    """Return the addresses of the hosts that are being installed.
+
+    Such a system has a certificate of its own until it has joined.
+    """
+    installed = [host for host in hosts.everyone(db) if host.state in ANSWERED]
+    static = (host.options.address.cidr.ip for host in installed if host.options.address is not None)
+    return {str(address) for address in (*static, *(host.ip for host in installed)) if address is not None}

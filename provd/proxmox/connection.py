@@ -1,8 +1,8 @@
-"""Connects to the cluster through the configured member, or through any other known one.
+"""Connects to the cluster through the configured node, or through any other known one.
 
-The cluster reports the names, addresses and certificates of its members. provd stores them at every
-connection, so that the configured member can be offline or in the middle of a rebuild. Only certificates that
-are configured, or were reported by a trusted member, are accepted.
+The cluster reports the names, addresses and certificates of its nodes. provd stores them at every
+connection, so that the configured node can be offline or in the middle of a rebuild. Only certificates that
+are configured, or were reported by a trusted node, are accepted.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
@@ -46,11 +46,11 @@ from provd.store.guests import known_guests
 from provd.store.host_changes import Fleet
 
 PATIENCE_SECONDS = 30
-"""Time limit for one member, before the next one is tried. A machine that hangs can still accept
+"""Time limit for one node, before the next one is tried. A machine that hangs can still accept
 connections."""
 
 LAST_LOGIN_SECONDS = 3
-"""Time limit for a member on which provd is logged in, before it connects again."""
+"""Time limit for a node on which provd is logged in, before it connects again."""
 
 RECENT_SECONDS = 10.0
 """For so long after a search, `reader` and `reach_again` do not read the addresses and certificates again."""
@@ -61,22 +61,25 @@ OWN_GUEST_SECONDS = 5
 CLOCK_SECONDS = 3
 
 PASSWORD_SECONDS = 10
-"""Time limit for trying an entered password. A member takes 3 s to refuse one."""
+"""Time limit for trying an entered password. A node takes 3 s to refuse one."""
 
 
 @frozen
 class Reached:
-    """A member, and what it has just said. Whoever waits before a decision has to ask again."""
+    """An API client for a node, and what the node has just reported.
+
+    Ask again after any wait before a decision.
+    """
 
     member: ApiClient
     status: ClusterStatus
     fingerprints: Mapping[str, str] | None = None
-    """None: it was not asked for them."""
+    """The certificate of each node, or None if they were not requested."""
 
 
 @frozen
 class _Search:
-    """A search that has found a member with quorum, and has stored what it lists."""
+    """A search that has found a node with quorum, and has stored what it lists."""
 
     reached: Reached
     candidates: frozenset[Candidate]
@@ -84,6 +87,8 @@ class _Search:
 
 
 class ClusterConnection:
+    """Finds a node whose API answers, logs in, and keeps the list of known nodes up to date."""
+
     def __init__(
         self,
         access: ClusterAccess,
@@ -96,14 +101,14 @@ class ClusterConnection:
         self._logins = logins
         self.ssh_logins = KeptLogins()
         self.own_guest = OwnGuest()
-        """As of the last survey."""
+        """The guest in which provd runs, as of the last survey."""
         self.known = KnownNodes(access, store)
         self.certificates = CertificateChanges(access, self.known, store, fleet)
         self._searches: dict[str, _Search] = {}
-        """The last one that has found each address."""
+        """The last search that has found each address."""
         self._offline: set[str] = set()
         self._refused: set[tuple[str, str]] = set()
-        """Members that refused the configured password, by address and certificate: each try takes 3 s."""
+        """Nodes that refused the configured password, by address and certificate: each try takes 3 s."""
 
     @property
     def section(self) -> ProxmoxSection:
@@ -111,17 +116,20 @@ class ClusterConnection:
 
     @property
     def confirmed_section(self) -> ProxmoxSection:
-        """With the certificate that the cluster has last listed for the configured member."""
+        """The `proxmox` settings with the certificate that the cluster has last listed for the configured
+        node.
+        """
         section = self.section
-        known = (one.fingerprint for one in self.remembered() if one.address == str(section.existing_node))
+        known = (node.fingerprint for node in self.remembered() if node.address == str(section.existing_node))
         return evolve(section, join_fingerprint=next(known, section.join_fingerprint))
 
     async def member(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> ApiClient:
-        """An online member that is not in `avoid`, if possible one with quorum.
+        """Return a logged-in API client for an online node that is not in `avoid`, if possible one with
+        quorum.
 
-        Logs in as root@pam with `password` or the configured one, else with the read-only token: a member
-        that provd rebuilt has another root password. Raises `ClusterFailed` with the errors of all members,
-        or `LoginRefused` if all of them rejected the login.
+        Logs in as root@pam with `password` or the configured one, else with the read-only token: a node that
+        provd rebuilt has another root password. Raises `ClusterFailed` with the errors of all nodes, or
+        `LoginRefused` if all of them rejected the login.
         """
         return (await self._find(self._logins_for(password), avoid)).member
 
@@ -132,23 +140,28 @@ class ClusterConnection:
         avoid: Collection[str] = (),
         before: ClusterStatus | None = None,
     ) -> Reached:
-        """Like `member`, with its present status. If that is still `before`, it learns no certificates."""
+        """Connect to a node like `member`, and also return the cluster status that it reports.
+
+        If that is still `before`, the certificates are not read again.
+        """
         found = await self._find(self._logins_for(password), avoid, before)
-        if _speaks_for_cluster(found.status):
+        if _is_in_quorate_cluster(found.status):
             return found
         return Reached(found.member, await found.member.status())  # Trying the others took time.
 
     async def reach_again(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Reached:
-        """Like `reach`, but it learns no certificates if the status is still that of a recent search."""
+        """Connect to a node like `reach`, but skip the certificates if the status is still that of a recent
+        search.
+        """
         recent = self._recent(password, avoid)
         return await self.reach(password, avoid=avoid, before=recent.status if recent is not None else None)
 
     async def reader(
         self, password: Secret | None = None, *, avoid: Collection[str] = ()
     ) -> tuple[ApiClient, object]:
-        """Like `member`, but the member of a recent search is only asked whether it still has quorum.
+        """Return an API client like `member`, and the node's current `ClusterStatus.ha_reply` or None.
 
-        Also returns its present `ClusterStatus.ha_reply`, or None.
+        The node of a recent search is only asked whether it still has quorum.
         """
         if (recent := self._recent(password, avoid)) is not None:
             quorate, ha_reply = False, None
@@ -159,10 +172,10 @@ class ClusterConnection:
             if ha_reply is None:  # The search would wait for this login once more.
                 self._logins.forget(recent.member)
         found = await self._find(self._logins_for(password), avoid)
-        return found.member, found.status.ha_reply if _speaks_for_cluster(found.status) else None
+        return found.member, found.status.ha_reply if _is_in_quorate_cluster(found.status) else None
 
     def _recent(self, password: Secret | None, avoid: Collection[str]) -> Reached | None:
-        """Return the result of a recent search, if a new one would begin with the same member and login."""
+        """Return the result of a recent search, if a new one would begin with the same node and login."""
         avoid = {name.lower() for name in avoid if name}
         if (first := next(self._attempts(self._logins_for(password), avoid), None)) is None:
             return None
@@ -170,25 +183,29 @@ class ClusterConnection:
         search = self._searches.get(candidate.address)
         if search is None or trio.current_time() >= search.recent_until:
             return None
-        member = self._logins.last(candidate.address, self.section.api_port, candidate.fingerprint, login)
-        is_same = member is search.reached.member and search.candidates == frozenset(self.known.candidates())
+        api = self._logins.last(candidate.address, self.section.api_port, candidate.fingerprint, login)
+        is_same = api is search.reached.member and search.candidates == frozenset(self.known.candidates())
         return search.reached if is_same and search.reached.member.node_name.lower() not in avoid else None
 
     def _attempts(
         self, logins: Sequence[Secret | ApiToken], avoid: Collection[str]
     ) -> Iterator[tuple[Secret | ApiToken, Candidate]]:
-        """Yield the logins and members in the order of a search. `avoid` is in lower case."""
-        # Each attempt on a dead machine costs seconds, so members that were offline come last.
+        """Yield the logins and nodes in the order of a search. `avoid` is in lower case."""
+        # Each attempt on a dead machine costs seconds, so nodes that were offline come last.
         candidates = sorted(self.known.candidates(), key=lambda candidate: candidate.name in self._offline)
         for login, candidate in product(logins, candidates):
             if candidate.name.lower() in avoid:
                 continue
-            # The second login is only for members that refused the first one.
+            # The second login is only for nodes that refused the first one.
             refused = (candidate.address, candidate.fingerprint) in self._refused
             if len(logins) == 1 or refused is not (login is logins[0]):
                 yield login, candidate
 
     def _logins_for(self, password: Secret | None) -> Sequence[Secret | ApiToken]:
+        """Return the passwords and tokens to try, in order. A password that was entered is the only one.
+
+        Raises `ClusterFailed` if there is none, or if the cluster has not been created yet.
+        """
         configured = self._access.credentials
         logins: list[Secret | ApiToken] = [
             login for login in (configured.password, configured.token) if login is not None
@@ -212,15 +229,22 @@ class ClusterConnection:
         earlier: Survey | None = None,
         node_details: bool = True,
     ) -> Survey:
-        """Raises `ClusterFailed` like `member`. Nothing may be decided on a survey with `earlier`."""
+        """Read the state of the whole cluster through a node that is not in `avoid`, once per dry run.
+
+        With `earlier`, it may reuse old details of the nodes, so nothing may be decided on the result. Raises
+        `ClusterFailed` like `member`.
+        """
         node_details = node_details or is_dry_run()  # There, one survey serves all checks.
         reached = await (self.reach if node_details else self.reach_again)(password, avoid=avoid)
-        # The status names the member that answers, so no node is judged by its own survey.
+        # The status names the node that answers, so no node is checked with its own survey.
         question = ("survey", reached.member.user, frozenset(reached.status.nodes), reached.status.quorate)
         read = partial(self._survey, reached, earlier, node_details=node_details)
         return await once_per_dry_run(question, read)
 
     async def _survey(self, reached: Reached, earlier: Survey | None, *, node_details: bool) -> Survey:
+        """Survey the cluster through this node, look for provd's own guest, and store the guests if there is
+        quorum.
+        """
         found = await survey(
             reached.member, reached.status, reached.fingerprints, earlier, node_details=node_details
         )
@@ -232,6 +256,7 @@ class ClusterConnection:
 
     @property
     def servers(self) -> Servers:
+        """What provd has stored about the infrastructure guests."""
         return self._store.read_cached(servers.get)
 
     @property
@@ -239,32 +264,39 @@ class ClusterConnection:
         return self._store.read_cached(paused_replication.by_guest)
 
     async def _remember_guests(self, listed: Sequence[Guest]) -> None:
+        """Update the stored list of guests with those that the cluster has listed, if that changes it."""
         guests = self._store.read(lambda db: known_guests.after(db, listed))
         if guests != self._store.read(known_guests.everyone):
             await self._store.write(lambda db: known_guests.remember(db, guests))
 
     def last_guests(self, node: str) -> Sequence[Guest] | None:
-        """Those of a member when the cluster last listed them. None: provd knows no such member."""
-        if not any(one.name.lower() == node.lower() for one in self.remembered()):
+        """Return the guests that a node had when the cluster last listed them, or None if it is unknown."""
+        if not any(known.name.lower() == node.lower() for known in self.remembered()):
             return None
-        return [one for one in self._store.read(known_guests.everyone) if one.node.lower() == node.lower()]
+        return [
+            guest for guest in self._store.read(known_guests.everyone) if guest.node.lower() == node.lower()
+        ]
 
     async def check_password(self, password: Secret | None, hostname: str) -> None:
-        """Raises `Invalid` if the cluster refuses a password that was entered for an operation on `hostname`.
+        """Raise `Invalid` if the cluster refuses a password that was entered for an operation on `hostname`.
 
-        The other members decide, because they do the work. The host itself counts only if none of them
+        The other nodes decide, because they do the work. The host itself counts only if none of them
         responds. If nobody responds, the checks of the operation report that.
         """
-        has = self._access.credentials
+        own = self._access.credentials
         if (
             password is None
             or not self._access.exists
-            or (password == has.password and has.token is not None)
+            or (password == own.password and own.token is not None)
         ):
             return
         refusals: dict[bool, LoginRefused] = {}
 
         async def ask(candidate: Candidate) -> None:
+            """Try the password on one node.
+
+            Record a refusal, and end the check if another node than the host accepts it.
+            """
             is_other = candidate.name.lower() != hostname.lower()
             try:
                 await self._ask(candidate, password)
@@ -282,13 +314,13 @@ class ClusterConnection:
                     nursery.start_soon(ask, candidate)
         refusal = refusals.get(True) or refusals.get(False)
         if refusal is not None and not accepted.cancel_called:
-            advice = "Leave it out: provd has its own access" if has.has_own_access else "Enter it again"
+            advice = "Leave it out: provd has its own access" if own.has_own_access else "Enter it again"
             raise Invalid(f"{refusal.reason.cause}. {advice}", "cluster_password")
 
     async def clock_difference(self) -> timedelta | None:
-        """How far the cluster's clock is ahead of ours. None: no known member responded in time.
+        """Return how far the cluster's clock is ahead of provd's, or None if no known node responded in time.
 
-        A container has the clock of its node. So two members decide, and of one against one, the worse.
+        A container has the clock of its node. So two nodes decide, and of one against one, the worse.
         """
         near: list[timedelta] = []
         far: list[timedelta] = []
@@ -296,6 +328,7 @@ class ClusterConnection:
             async with trio.open_nursery() as nursery:
 
                 async def ask(member: KnownNode) -> None:
+                    """Read one node's clock, and end the check once two nodes agree."""
                     with suppress(ClusterFailed):
                         there = await read_clock(member.address, self.section.api_port, member.fingerprint)
                         alike = near if abs(there - now()) <= CLOCK_TOLERANCE else far
@@ -303,12 +336,15 @@ class ClusterConnection:
                         if len(alike) > 1:
                             nursery.cancel_scope.cancel(reason="two nodes agree")
 
-                for member in self.remembered():
-                    nursery.start_soon(ask, member)
+                for node in self.remembered():
+                    nursery.start_soon(ask, node)
         return next(iter(near if len(near) > len(far) else far), None)
 
     async def clock_doubt(self) -> str:
-        """Why nothing may be started or deleted by provd's clock now. Empty: no cluster contradicts it."""
+        """Return why provd's clock cannot be trusted to start or delete anything.
+
+        Empty if the cluster's clock agrees, or no node is known.
+        """
         if not self.remembered():
             return ""
         if (difference := await self.clock_difference()) is None:
@@ -319,11 +355,17 @@ class ClusterConnection:
         return f"the clock of provd's machine differs from the cluster's by {apart}"
 
     def remembered(self) -> tuple[KnownNode, ...]:
+        """Return the stored nodes of the current cluster, with their addresses and certificates."""
         return self.known.remembered()
 
     async def _find(
         self, logins: Sequence[Secret | ApiToken], avoid: Collection[str], before: ClusterStatus | None = None
     ) -> Reached:
+        """Try the known nodes in turn, and return the first that has quorum, or else the first that answered.
+
+        It stores the nodes and certificates that a node with quorum lists, unless its status is still
+        `before`. Raises `ClusterFailed` if no node outside of `avoid` answers.
+        """
         avoid = {name.lower() for name in avoid if name}
         failures: list[ClusterFailed] = []
         changed: list[tuple[Candidate, CertificateChanged]] = []
@@ -333,9 +375,9 @@ class ClusterConnection:
             answered = False
             try:
                 with trio.move_on_after(PATIENCE_SECONDS):
-                    member, status = await self._ask(candidate, login)
+                    api, status = await self._ask(candidate, login)
                     is_known = status.is_like(before) and self.known.has_all(status)
-                    fingerprints = None if is_known else await member.fingerprints()
+                    fingerprints = None if is_known else await api.fingerprints()
                     answered = True
             except CertificateChanged as exc:
                 changed.append((candidate, exc))
@@ -351,44 +393,52 @@ class ClusterConnection:
                     ClusterFailed(f"the node {candidate} did not respond within {PATIENCE_SECONDS} s")
                 )
                 continue
-            if member.node_name.lower() in avoid:
+            if api.node_name.lower() in avoid:
                 continue
-            if not _speaks_for_cluster(status):
+            if not _is_in_quorate_cluster(status):
                 # It may have been removed, or be offline for the others.
                 self._searches.pop(candidate.address, None)
-                second_best = second_best or Reached(member, status)
+                second_best = second_best or Reached(api, status)
                 continue
-            self._offline = {one.name for one in status.nodes if not one.online}
-            if postponed - self._offline:  # One is back, and gets its turn again.
+            self._offline = {node.name for node in status.nodes if not node.online}
+            if postponed - self._offline:  # A node is back, so search in the usual order.
                 self._offline = set()
                 return await self._find(logins, avoid, before)
-            reached = Reached(member, status, fingerprints)
+            reached = Reached(api, status, fingerprints)
             if fingerprints is not None:
-                await self.known.remember(candidate, member, status, fingerprints)
-                await self.certificates.warn(changed, member)
+                await self.known.remember(candidate, api, status, fingerprints)
+                await self.certificates.warn(changed, api)
                 known, until = frozenset(self.known.candidates()), trio.current_time() + RECENT_SECONDS
                 self._searches[candidate.address] = _Search(reached, known, until)
             return reached
         if second_best is not None:
             return second_best
-        raise _nobody(failures, avoid)
+        raise _no_node_error(failures, avoid)
 
     async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[ApiClient, ClusterStatus]:
-        """With its last login, if the member still accepts it."""
+        """Log in to one node, and return the client and the cluster status.
+
+        It reuses a login that is still accepted.
+        """
         place = (candidate.address, self.section.api_port, candidate.fingerprint)
-        if (member := self._logins.last(*place, login)) is not None:
+        if (api := self._logins.last(*place, login)) is not None:
             with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
-                return member, await member.status()
-            self._logins.forget(member)
-        member = await self._logins.log_in(*place, login)
-        return member, await member.status()
+                return api, await api.status()
+            self._logins.forget(api)
+        api = await self._logins.log_in(*place, login)
+        return api, await api.status()
 
 
-def _speaks_for_cluster(status: ClusterStatus) -> bool:
+def _is_in_quorate_cluster(status: ClusterStatus) -> bool:
+    """Whether the node that reported this status is in a cluster and has quorum."""
     return status.name is not None and status.quorate
 
 
-def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:
+def _no_node_error(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:
+    """Return the error for a search that reached no node.
+
+    It is a `LoginRefused` if all rejected the login.
+    """
     if not failures:
         return ClusterFailed(
             f"provd knows no other cluster node than {', '.join(sorted(avoid))}: run `provd cluster "

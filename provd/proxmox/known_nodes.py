@@ -1,4 +1,4 @@
-"""Stores the names, addresses and certificates that the cluster reports for its members."""
+"""Stores the names, addresses and certificates that the cluster reports for its nodes."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -24,15 +24,15 @@ REMEMBER_AGAIN = timedelta(minutes=10)
 
 PROBE_SECONDS = 3
 PROBE_AGAIN_SECONDS = 60.0
-"""The pause after a probe that has found no move. A member with two networks always has two addresses."""
+"""The pause after a probe that has found no move. A node with two networks always has two addresses."""
 
 
 @frozen
 class Candidate:
-    """A possible member."""
+    """An address and a certificate with which provd may reach a node of the cluster."""
 
     name: str
-    """Empty for the configured member until its name is known."""
+    """Empty for the configured node until its name is known."""
     address: str
     fingerprint: str
     configured: bool = False
@@ -42,80 +42,95 @@ class Candidate:
 
 
 class KnownNodes:
+    """The stored names, addresses and certificates of the cluster's nodes."""
+
     def __init__(self, access: ClusterAccess, store: Store) -> None:
         self._access = access
         self._store = store
         self._probed_at: dict[tuple[str, str, str], float] = {}
-        """By former address, listed address and certificate."""
+        """When provd last probed for a move, by former address, listed address and certificate."""
 
     def listed_last(self) -> list[KnownNode]:
-        """`remembered` also keeps some that have left."""
+        """Return the nodes that the cluster listed most recently.
+
+        `remembered` also keeps some that have left.
+        """
         known = self.remembered()
-        newest = max((one.seen_at for one in known), default=None)
-        return [one for one in known if one.seen_at == newest]
+        newest = max((node.seen_at for node in known), default=None)
+        return [node for node in known if node.seen_at == newest]
 
     def has_all(self, status: ClusterStatus) -> bool:
-        return {one.name for one in self.listed_last()} == {node.name for node in status.nodes}
+        """Whether the nodes in `status` are exactly those that were stored most recently."""
+        return {node.name for node in self.listed_last()} == {node.name for node in status.nodes}
 
     def remembered(self) -> tuple[KnownNode, ...]:
-        """The known members; none if they belong to another cluster than the configured one.
+        """Return the stored nodes, or none if they belong to another cluster than the configured one.
 
         Those that are leaving, or have just been removed, come last.
         """
         everyone = self._store.read(nodes.everyone)
-        if not any(is_configured(self._access.section, one) for one in everyone):
+        if not any(is_configured(self._access.section, node) for node in everyone):
             return ()
         leaving = self._leaving()
-        return tuple(sorted(everyone, key=lambda one: one.name.lower() in leaving))
+        return tuple(sorted(everyone, key=lambda node: node.name.lower() in leaving))
 
     def _leaving(self) -> set[str]:
+        """Return the lower-case names of the nodes that an operation is removing and may power off."""
         return {name.lower() for name in self._store.read(departures.released)}
 
     async def forget(self, name: str) -> None:
-        """Forget a member with its machine and SSH host key. Raises `NotFound`.
+        """Forget a node with its machine and SSH host key. Raises `NotFound`.
 
-        The configured member only loses its host key, because it identifies the cluster.
+        The configured node only loses its host key, because it identifies the cluster.
         """
         known = self._store.read(nodes.everyone)
-        one = next((one for one in known if one.name.lower() == name.lower()), None)
+        node = next((node for node in known if node.name.lower() == name.lower()), None)
         had_machine = await self._store.write(lambda db: node_machines.forget(db, name))
-        if one is None:
+        if node is None:
             if had_machine:
                 return
-            names = ", ".join(one.name for one in known) or "none"
+            names = ", ".join(other.name for other in known) or "none"
             raise NotFound(f"provd knows no node {name}; known nodes: {names}")
 
         def write(db: Db) -> None:
             for host in hosts.everyone(db):
                 # A host that is not ready needs the keys from its installation for the join.
-                if host.hostname == one.name.lower() and host.state is State.READY:
+                if host.hostname == node.name.lower() and host.state is State.READY:
                     hosts.set_host_keys(db, host.id, ())
-            if is_configured(self._access.section, one):
-                nodes.pin_host_keys(db, one.name, [])
+            if is_configured(self._access.section, node):
+                nodes.pin_host_keys(db, node.name, [])
             else:
-                nodes.forget(db, [one.name])
+                nodes.forget(db, [node.name])
 
         await self._store.write(write)
 
     def candidates(self) -> Sequence[Candidate]:
-        """The configured member first, then the known ones, without duplicates."""
+        """Return the nodes to try: the configured one first, then the known ones, without duplicates.
+
+        Raises `ClusterFailed` if there is no cluster.
+        """
         address = self._access.section.existing_node
         if address is None:
             raise ClusterFailed("there is no cluster: connect or create one")
         others = self.remembered()
-        name = next((one.name for one in others if one.address == str(address)), "")
+        name = next((node.name for node in others if node.address == str(address)), "")
         first = Candidate(name, str(address), self._access.section.join_fingerprint, configured=True)
-        ways = {(first.address, first.fingerprint): first}
-        for one in others:
-            ways.setdefault((one.address, one.fingerprint), Candidate(one.name, one.address, one.fingerprint))
-        return list(ways.values())
+        unique = {(first.address, first.fingerprint): first}
+        for node in others:
+            unique.setdefault(
+                (node.address, node.fingerprint), Candidate(node.name, node.address, node.fingerprint)
+            )
+        return list(unique.values())
 
     async def remember(
         self, candidate: Candidate, member: ApiClient, status: ClusterStatus, fingerprints: dict[str, str]
     ) -> None:
-        known = {one.name.lower(): one for one in self.remembered()}
+        """Store the nodes, addresses and certificates that `candidate` has reported, and forget nodes that
+        are gone.
+        """
+        known = {node.name.lower(): node for node in self.remembered()}
         ours = str(self._access.section.existing_node)
-        configured = next((name for name, one in known.items() if one.address == ours), "")
+        configured = next((name for name, node in known.items() if node.address == ours), "")
         if candidate.configured:
             configured = member.node_name.lower()
         at = now()
@@ -127,14 +142,14 @@ class KnownNodes:
                 candidate.configured or not await self._has_moved(node, ours, fingerprints.get(node.name))
             ):
                 address = ours  # its address in the cluster's own network can differ
-            # Members without a certificate or address are unusable.
+            # Nodes without a certificate or address are unusable.
             if address is not None and (fingerprint := fingerprints.get(node.name)):
                 seen.append(KnownNode(name=node.name, address=address, fingerprint=fingerprint, seen_at=at))
-        # Keep the configured member even after its removal: it shows that the others belong to this cluster.
-        # Also keep those that are leaving, because their old system must still be restarted.
+        # Keep the configured node even after its removal: it shows that the others belong to this cluster.
+        # Also keep those that are leaving, because their old system must still be rebooted.
         listed = {node.name.lower() for node in status.nodes}
         kept = (listed | self._leaving()) & set(known) | {configured}
-        gone = [one.name for one in self._store.read(nodes.everyone) if one.name.lower() not in kept]
+        gone = [node.name for node in self._store.read(nodes.everyone) if node.name.lower() not in kept]
         identity = self._new_identity(seen, member)
         certificates = self._new_certificates(candidate, seen)
 
@@ -145,12 +160,15 @@ class KnownNodes:
             if identity is not None:
                 self._access.identify_by(db, identity)
 
-        is_changed = any(_is_changed(one, known.get(one.name.lower())) for one in seen)
+        is_changed = any(_is_changed(node, known.get(node.name.lower())) for node in seen)
         if gone or identity is not None or is_changed or certificates or len(self.listed_last()) != len(seen):
             await self._store.write(write)
 
     async def _has_moved(self, node: NodeStatus, former: str, fingerprint: str | None) -> bool:
-        """Whether it answers only at its listed address. One from the configuration file always stays."""
+        """Whether the configured node answers at its listed address, and not at `former`.
+
+        An address from the configuration file never counts as moved.
+        """
         if self._access.created is None or not (node.online and node.ip and fingerprint):
             return False
         listed = str(node.ip)
@@ -159,6 +177,7 @@ class KnownNodes:
             return False
 
         async def answers(address: str) -> bool:
+            """Whether the API at this address responds in time with the node's certificate."""
             with suppress(ClusterFailed), trio.move_on_after(PROBE_SECONDS):
                 await read_clock(address, self._access.section.api_port, fingerprint)
                 return True
@@ -170,29 +189,35 @@ class KnownNodes:
         return False
 
     def _new_certificates(self, asked: Candidate, seen: Sequence[KnownNode]) -> set[str]:
-        """None if `asked` belongs to a former cluster, which had a node at the same address."""
+        """Return the fingerprints in `seen` that are not yet stored for the sign-in.
+
+        Returns none if `asked` belongs to a former cluster, which had a node at the same address.
+        """
         known = self._store.read(accounts.certificates)
-        return {one.fingerprint for one in seen} - known if asked.fingerprint in known else set()
+        return {node.fingerprint for node in seen} - known if asked.fingerprint in known else set()
 
     def _new_identity(self, seen: Sequence[KnownNode], served_by: ApiClient) -> KnownNode | None:
-        """The member that identifies a created or connected cluster, if the former one has changed or left.
+        """Return the node that is to identify a created or connected cluster, if the former one has changed
+        or left.
 
-        For other clusters, the administrator has to change the configuration.
+        Returns None otherwise. For other clusters, the administrator has to change the configuration.
         """
         address, fingerprint = str(self._access.section.existing_node), self._access.section.join_fingerprint
         if self._access.created is None or any(
-            (one.address, one.fingerprint) == (address, fingerprint) for one in seen
+            (node.address, node.fingerprint) == (address, fingerprint) for node in seen
         ):
             return None
-        rebuilt = next((one for one in seen if one.address == address), None)
-        return rebuilt or next((one for one in seen if one.name == served_by.node_name), None)
+        rebuilt = next((node for node in seen if node.address == address), None)
+        return rebuilt or next((node for node in seen if node.name == served_by.node_name), None)
 
 
-def is_configured(section: ProxmoxSection, one: KnownNode) -> bool:
-    return one.address == str(section.existing_node) or one.fingerprint == section.join_fingerprint
+def is_configured(section: ProxmoxSection, node: KnownNode) -> bool:
+    """Whether the node has the address or the certificate that the settings name for the cluster."""
+    return node.address == str(section.existing_node) or node.fingerprint == section.join_fingerprint
 
 
-def _is_changed(one: KnownNode, old: KnownNode | None) -> bool:
-    if old is None or one.seen_at - old.seen_at > REMEMBER_AGAIN:
+def _is_changed(node: KnownNode, old: KnownNode | None) -> bool:
+    """Whether a node has to be stored again: it is new, has changed, or was last stored too long ago."""
+    if old is None or node.seen_at - old.seen_at > REMEMBER_AGAIN:
         return True
-    return evolve(one, ssh_host_keys=old.ssh_host_keys, seen_at=old.seen_at) != old
+    return evolve(node, ssh_host_keys=old.ssh_host_keys, seen_at=old.seen_at) != old

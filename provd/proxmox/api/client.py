@@ -1,8 +1,8 @@
-"""The REST API of one cluster member.
+"""The REST API of one cluster node.
 
-The member is identified by the fingerprint of its certificate. Only it, and nodes whose certificates it
-lists, receive requests. Root's password gives full access, an API token only reads: changes of members need
-root@pam, whatever the token's privileges (pve-cluster 8.1 to 9.1). Each member has its own root password.
+The node is identified by the fingerprint of its certificate. Only it, and nodes whose certificates it lists,
+receive requests. Root's password gives full access, an API token only reads: adding and removing nodes needs
+root@pam, whatever the token's privileges (pve-cluster 8.1 to 9.1). Each node has its own root password.
 """
 
 import re
@@ -43,12 +43,14 @@ DIRECT_SECONDS = 2.0
 
 
 class LoginRefused(ClusterFailed):
-    """The password or token is invalid or not sufficient. Trying again does not help, and takes 3 s each
-    time."""
+    """The password or token is invalid or not sufficient.
+
+    Trying again does not help, and takes 3 s each time.
+    """
 
 
 class CertificateChanged(Interrupted):
-    """The machine at the member's address presents another certificate than the pinned one."""
+    """The machine at the node's address presents another certificate than the pinned one."""
 
     def __init__(self, name: str, expected: str, actual: str) -> None:
         super().__init__(
@@ -60,29 +62,36 @@ class CertificateChanged(Interrupted):
 
 @frozen(kw_only=True)
 class NodeStatus:
+    """A row of type `node` in `/cluster/status`."""
+
     name: str
     nodeid: int
     """0 without a cluster."""
     ip: IPAddress | None = None
-    """None if the requested member has not seen the node since it started."""
+    """None if the requested node has not seen the node since it started."""
     online: bool
     local: bool = False
-    """Whether this is the member that answered."""
+    """Whether this is the node that answered."""
 
 
 @frozen(kw_only=True)
 class ClusterStatus:
+    """The cluster's name, quorum and nodes, as one node reports them."""
+
     name: str | None
     """None without a cluster."""
     quorate: bool
     version: int
-    """The config_version in corosync.conf, which grows with every change of members. 0 without a cluster."""
+    """The config_version in corosync.conf, which grows with every change of nodes. 0 without a cluster."""
     nodes: tuple[NodeStatus, ...]
     ha_reply: object = field(default=None, eq=False, repr=False)
     """The response to `HA_STATUS` that `quorate` is from. None without a cluster."""
 
     def is_like(self, other: "ClusterStatus | None") -> bool:
-        """The same member says the same. The order of the nodes can differ between two responses."""
+        """Whether both are the same status from the same node.
+
+        The order of the nodes can differ between responses.
+        """
         if other is None or set(self.nodes) != set(other.nodes):
             return False
         return evolve(self, nodes=other.nodes) == other
@@ -90,14 +99,14 @@ class ClusterStatus:
 
 @frozen(kw_only=True)
 class ConfigNode:
-    """A member in corosync.conf, online or not."""
+    """A node in corosync.conf, online or not."""
 
     name: str
     nodeid: int
     quorum_votes: int = 1
     """The default is that of corosync.conf(5)."""
     ring0_addr: str | None = None
-    """An address, or a name that all members can resolve."""
+    """An address, or a name that all nodes can resolve."""
     links: Mapping[int, str] = MappingProxyType({})
     """All addresses, by link number."""
 
@@ -129,7 +138,7 @@ class NodeRow:
 
 @frozen(kw_only=True)
 class CorosyncFiles:
-    """What makes a machine a cluster member. Whoever has the key can become root on every member."""
+    """What makes a machine a cluster node. Whoever has the key can become root on every node."""
 
     conf: bytes
     authkey: bytes = field(repr=False)
@@ -149,7 +158,7 @@ class Ticket:
 
 @define(eq=False)
 class ApiClient:
-    """One member. `log_in` or `use_token` comes first."""
+    """A client for the API of one node. Call `log_in` or `use_token` first."""
 
     name: str
     """`address:port`, for messages."""
@@ -163,15 +172,16 @@ class ApiClient:
 
     @classmethod
     def at(cls, address: str, port: int, client: AsyncClient) -> Self:
+        """Return a client for the API at this address and port, without a login."""
         return cls(f"[{address}]:{port}" if ":" in address else f"{address}:{port}", client)
 
     @property
     def is_root(self) -> bool:
-        """Whether it allows changes of members."""
+        """Whether it is logged in as root@pam, which adding and removing nodes requires."""
         return self.user == ROOT
 
     async def log_in(self, password: Secret) -> None:
-        """As root@pam. Raises `LoginRefused` if the password is invalid or not sufficient."""
+        """Log in as root@pam. Raises `LoginRefused` if the password is invalid or not sufficient."""
         answer = await self.request_ticket(password)
         if answer is None:
             raise LoginRefused(
@@ -188,7 +198,11 @@ class ApiClient:
     async def request_ticket(
         self, password: Secret, *, user: str = ROOT, challenge: str = ""
     ) -> Ticket | None:
-        """None: it was rejected. With the ticket of a `challenge`, `password` is the second factor."""
+        """Request a login ticket for `user`.
+
+        Returns None if the node rejects the password. With the ticket of a `challenge`, `password` is the
+        second factor.
+        """
         path = "/access/ticket"
         form = {"username": user, "password": password.reveal()}
         response = await self.send("POST", path, form | ({"tfa-challenge": challenge} if challenge else {}))
@@ -197,13 +211,17 @@ class ApiClient:
         return parse(Ticket, read_response(response, f"{self.name}{path}"), f"{self.name}{path}")
 
     def use_ticket(self, answer: Ticket) -> None:
+        """Authenticate all further requests with this ticket of root@pam."""
         self.user = ROOT
         # Tickets can contain characters that end a cookie (RFC 6265 §4.1.1).
         self.headers["Cookie"] = f"PVEAuthCookie={quote(answer.ticket, safe='')}"
         self.headers["CSRFPreventionToken"] = answer.CSRFPreventionToken
 
     async def use_stand_in(self, token: ApiToken, ticket: Secret) -> bool:
-        """Whether it accepts this ticket in place of the token. Without a CSRF token, a ticket only reads."""
+        """Log in with a ticket in place of the token, and return whether the node accepts it.
+
+        Without a CSRF token, a ticket only reads.
+        """
         self.user = token.name
         self.headers["Cookie"] = f"PVEAuthCookie={quote(ticket.reveal(), safe='')}"
         if (await self.send("GET", "/version")).status_code == 200:
@@ -212,7 +230,10 @@ class ApiClient:
         return False
 
     async def use_token(self, token: ApiToken) -> None:
-        """Raises `LoginRefused` if the member does not accept it."""
+        """Authenticate all further requests with an API token.
+
+        Raises `LoginRefused` if the node does not accept it.
+        """
         self.user = token.name
         self.headers["Authorization"] = token.header
         response = await self.send("GET", "/version")
@@ -225,8 +246,10 @@ class ApiClient:
         read_response(response, f"{self.name}/version")
 
     async def status(self) -> ClusterStatus:
-        """The current status as seen by this member. Without quorum, the other members can see another
-        one."""
+        """Read the cluster status as this node sees it.
+
+        Without quorum, the other nodes can see another one.
+        """
         status = parse_status(await self.get("/cluster/status"), f"{self.name}/cluster/status")
         self.node_name = next((node.name for node in status.nodes if node.local), self.node_name)
         if status.name is None:
@@ -237,7 +260,7 @@ class ApiClient:
     async def quorum(self) -> tuple[bool, object]:
         """Return whether HA sees a quorum, and its whole response, which also lists the services.
 
-        `quorate` in `/cluster/status` can be minutes old: each API worker caches it until the members change
+        `quorate` in `/cluster/status` can be minutes old: each API worker caches it until the nodes change
         (pve-cluster 9.1, cfs_update).
         """
         reply, asked = await self.get(HA_STATUS), f"{self.name}{HA_STATUS}"
@@ -247,7 +270,7 @@ class ApiClient:
         raise unexpected(asked, "no row about the quorum")
 
     async def config_nodes(self) -> tuple[ConfigNode, ...]:
-        """The configured members with their votes; empty without a cluster."""
+        """Return the nodes in corosync.conf with their votes and links. Empty without a cluster."""
         asked = f"{self.name}/cluster/config/nodes"
         return tuple(
             evolve(parse(ConfigNode, {**row, "links": {}}, asked), links=parse_links(row, asked))
@@ -255,13 +278,16 @@ class ApiClient:
         )
 
     async def fingerprints(self) -> dict[str, str]:
-        """The SHA-256 fingerprint of each node's API certificate, as upper-case pairs."""
+        """Return the SHA-256 fingerprint of each node's API certificate, as upper-case pairs."""
         asked = f"{self.name}/nodes"
         found = parse_rows(NodeRow, await self.get("/nodes"), asked)
         return {row.node: row.ssl_fingerprint.upper() for row in found if row.ssl_fingerprint}
 
     async def add_node(self, name: str, options: Mapping[str, str]) -> CorosyncFiles:
-        """List `name` as a member. Needs root's password. Raises `ClusterFailed`."""
+        """Add `name` to the cluster, and return the corosync files that it needs.
+
+        Needs root's password. Raises `ClusterFailed`.
+        """
         path = f"/cluster/config/nodes/{quote(name, safe='')}"
         asked = f"{self.name}{path}"
         match read_response(await self.send("POST", path, dict(options)), asked):
@@ -271,21 +297,28 @@ class ApiClient:
         raise unexpected(asked, "no key for corosync")
 
     async def delete_node(self, name: str) -> None:
-        """Remove another member from the cluster. Needs root's password.
+        """Remove another node from the cluster. Needs root's password.
 
-        Raises `ClusterFailed` if the cluster has no quorum, or if the member is unknown, which includes one
+        Raises `ClusterFailed` if the cluster has no quorum, or if the node is unknown, which includes one
         that was removed before.
         """
         path = f"/cluster/config/nodes/{quote(name, safe='')}"
         read_response(await self.send("DELETE", path), f"{self.name}{path}")
 
     async def get(self, path: str) -> Any:
-        """Repeats a read that fails for a passing reason. Raises `ClusterFailed`."""
+        """GET an API path and return its `data`.
+
+        It retries after a temporary failure. Raises `ClusterFailed`.
+        """
         return read_response(await self._repeats.read(partial(self._read, path)), f"{self.name}{path}")
 
     async def _read(self, path: str) -> Response:
-        """For a minute after a node got a new certificate, as in a join, the others forward nothing to it
-        (pve-manager, CertCache.pm). Tickets and tokens are valid on all members, so provd asks it itself."""
+        """GET a path once. If this node cannot forward the request to another (status 596), ask that one
+        directly.
+
+        For a minute after a node got a new certificate, as in a join, the others forward nothing to it
+        (pve-manager, CertCache.pm). Tickets and tokens are valid on all nodes.
+        """
         response = await self.send("GET", path)
         if response.status_code == 596 and (node := re.match("/nodes/([^/]+)/", path)):
             with trio.move_on_after(DIRECT_SECONDS), suppress(ClusterFailed):
@@ -293,9 +326,12 @@ class ApiClient:
         return response
 
     async def _read_from(self, node: str, path: str) -> Response | None:
-        """None: this member lists no address or certificate of `node`, or the login is not valid there."""
+        """GET a path directly from another node, with this client's login.
+
+        Returns None if this node lists no address or certificate of `node`, or the login is not valid there.
+        """
         status = parse_status(await self.get("/cluster/status"), f"{self.name}/cluster/status")
-        address = next((one.ip for one in status.nodes if one.name == node), None)
+        address = next((entry.ip for entry in status.nodes if entry.name == node), None)
         fingerprint = (await self.fingerprints()).get(node)
         if address is None or fingerprint is None:
             return None
@@ -305,6 +341,10 @@ class ApiClient:
         return response if response.status_code != 401 else None
 
     async def send(self, method: str, path: str, form: dict[str, str] | None = None) -> Response:
+        """Send one request and return the response, whatever its status.
+
+        Raises `ClusterFailed` if the connection fails, or `CertificateChanged`.
+        """
         url = f"https://{self.name}/api2/json{path}"
         try:
             return await self.client.request(method, url, data=form, headers=self.headers)
@@ -320,29 +360,30 @@ async def check_certificate(address: str, port: int, fingerprint: str) -> None:
 
     Raises `CertificateChanged` if it differs, and `ClusterFailed` if there is no answer.
     """
-    async with connect(address, port, fingerprint) as member:
-        await member.send("GET", "/version")
+    async with connect(address, port, fingerprint) as api:
+        await api.send("GET", "/version")
 
 
 async def read_clock(address: str, port: int, fingerprint: str) -> datetime:
-    """The time on a member. Needs no login. Raises `ClusterFailed`."""
-    async with connect(address, port, fingerprint) as member:
+    """Return the time on a node, from the Date header of its API. Needs no login. Raises `ClusterFailed`."""
+    async with connect(address, port, fingerprint) as api:
         # pveproxy answers this path without a login. For others it waits three seconds.
-        response = await member.send("GET", "/access/domains")
+        response = await api.send("GET", "/access/domains")
     try:
         return parsedate_to_datetime(response.headers["Date"])
     except (LookupError, ValueError) as exc:
-        raise unexpected(member.name, "no valid Date header") from exc
+        raise unexpected(api.name, "no valid Date header") from exc
 
 
 @asynccontextmanager
 async def connect(address: str, port: int, fingerprint: str) -> AsyncIterator[ApiClient]:
-    """A new connection without a login."""
+    """Open an API connection without a login, which only accepts the certificate with this fingerprint."""
     async with open_client(fingerprint=fingerprint) as client:
         yield ApiClient.at(address, port, client)
 
 
 def parse_links(row: dict[str, Any], asked: str) -> Mapping[int, str]:
+    """Return a node's corosync addresses by link number, from the `ringN_addr` keys of its row."""
     return {
         int(found[1]): parse(str, value, asked)
         for key, value in row.items()
@@ -351,22 +392,22 @@ def parse_links(row: dict[str, Any], asked: str) -> Mapping[int, str]:
 
 
 def parse_status(data: object, asked: str) -> ClusterStatus:
-    """The rows of `/cluster/status`. Raises `ClusterFailed` if they are inconsistent."""
-    whole: list[ClusterRow] = []
+    """Parse the rows of `/cluster/status`. Raises `ClusterFailed` if they are inconsistent."""
+    clusters: list[ClusterRow] = []
     nodes: list[NodeStatus] = []
     for row in rows(data, asked):
         match row.get("type"):
             case "cluster":
-                whole.append(parse(ClusterRow, row, asked))
+                clusters.append(parse(ClusterRow, row, asked))
             case "node":
                 nodes.append(parse(NodeStatus, row, asked))
             case other:
                 raise unexpected(asked, f"a row of type {other!r}")
-    if not nodes or len(whole) > 1:
-        raise unexpected(asked, f"{len(nodes)} nodes in {len(whole)} clusters")
-    if not whole:  # a standalone node always has quorum
+    if not nodes or len(clusters) > 1:
+        raise unexpected(asked, f"{len(nodes)} nodes in {len(clusters)} clusters")
+    if not clusters:  # a standalone node always has quorum
         return ClusterStatus(name=None, quorate=True, version=0, nodes=tuple(nodes))
-    [cluster] = whole
+    [cluster] = clusters
     return ClusterStatus(
         name=cluster.name, quorate=cluster.quorate, version=cluster.version, nodes=tuple(nodes)
     )

@@ -1,4 +1,4 @@
-"""Connections and logins to cluster members, which are used again for a while.
+"""Connections and logins to cluster nodes, which are used again for a while.
 
 One rebuild needs the cluster about twenty times.
 """
@@ -14,16 +14,21 @@ from provd.proxmox.credentials.api_token import ApiToken
 from provd.system.http_client import AsyncClient, open_client
 
 KEPT_SECONDS = 60.0
-"""A ticket is valid for two hours, but root's password can change."""
+"""How long a login with a password is reused.
+
+A ticket is valid for two hours, but root's password can change.
+"""
 
 TOKEN_KEPT_SECONDS = 3600.0
-"""A member checks the token in each request."""
+"""How long a login with a token is reused. A node checks the token in each request."""
 
 CLOSE_SECONDS = 1.0
 
 
 @frozen(eq=False)
 class Login:
+    """A logged-in API client, which can be reused until the Trio time `until`."""
+
     place: tuple[str, int, str]
     """Address, port and fingerprint."""
     secret: Secret | ApiToken
@@ -33,12 +38,12 @@ class Login:
 
 @define(eq=False)
 class Logins:
-    """For `async with`, which closes all connections at the end."""
+    """A cache of API logins. Use it with `async with`, which closes all connections at the end."""
 
     stand_ins: dict[str, Secret] = field(factory=dict, init=False)
-    """By the name of a token that could not be renewed: a ticket of its user."""
+    """For each token that could not be renewed, by its name: a ticket of its user to use instead."""
     _clients: dict[str, AsyncClient] = field(factory=dict, init=False)
-    """By the fingerprint of the member's certificate."""
+    """The HTTP clients, by the fingerprint of the node's certificate."""
     _kept: list[Login] = field(factory=list, init=False)
 
     async def __aenter__(self) -> Self:
@@ -50,29 +55,32 @@ class Logins:
                 await client.aclose()
 
     def last(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> ApiClient | None:
-        """The member with this certificate, if it has recently accepted the password or token."""
-        self._kept = [one for one in self._kept if trio.current_time() < one.until]
+        """Return the client that has recently logged in to this node with this password or token, or None."""
+        self._kept = [login for login in self._kept if trio.current_time() < login.until]
         place = (address, port, fingerprint)
-        return next((one.member for one in self._kept if (one.place, one.secret) == (place, secret)), None)
+        return next(
+            (login.member for login in self._kept if (login.place, login.secret) == (place, secret)), None
+        )
 
     def forget(self, member: ApiClient) -> None:
-        self._kept = [one for one in self._kept if one.member is not member]
+        """Drop this client's login from the cache, so that the next user logs in again."""
+        self._kept = [login for login in self._kept if login.member is not member]
 
     async def log_in(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> ApiClient:
-        """Log in to the member with this certificate, as root@pam or with a token.
+        """Log in to the node with this certificate, as root@pam or with a token.
 
         Raises `ClusterFailed` if it is unreachable, presents another certificate, or rejects the login.
         """
         if fingerprint not in self._clients:
             self._clients[fingerprint] = open_client(fingerprint=fingerprint)
-        member = ApiClient.at(address, port, self._clients[fingerprint])
+        api = ApiClient.at(address, port, self._clients[fingerprint])
         seconds = KEPT_SECONDS
         if isinstance(secret, ApiToken):
             ticket = self.stand_ins.get(secret.name)
-            if ticket is None or not await member.use_stand_in(secret, ticket):
-                await member.use_token(secret)
+            if ticket is None or not await api.use_stand_in(secret, ticket):
+                await api.use_token(secret)
                 seconds = TOKEN_KEPT_SECONDS
         else:
-            await member.log_in(secret)
-        self._kept.append(Login((address, port, fingerprint), secret, member, trio.current_time() + seconds))
-        return member
+            await api.log_in(secret)
+        self._kept.append(Login((address, port, fingerprint), secret, api, trio.current_time() + seconds))
+        return api

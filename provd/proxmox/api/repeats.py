@@ -1,6 +1,6 @@
-"""Repeats a read that fails for a passing reason, such as a reload of pveproxy or a new certificate.
+"""Retries a read after a temporary failure, such as a reload of pveproxy or a new certificate.
 
-A member that is off is no such reason: it refuses connections, or the others have no route to it.
+A node that is off is no such failure: it refuses connections, or the others have no route to it.
 """
 
 from collections.abc import Awaitable, Callable
@@ -14,31 +14,35 @@ from provd.system.http_client import Response
 from provd.system.polling import Pauses
 
 REPEAT_SECONDS = 6.0
-"""After a reload, old and new workers of pveproxy answer in turn for 5 s."""
+"""How long a read is retried. After a reload, old and new workers of pveproxy answer in turn for 5 s."""
 
 REST_SECONDS = 20.0
-"""After repeating did not help, nothing is repeated for so long. A check reads many paths, and waits once."""
+"""How long nothing is retried after retrying did not help. A check reads many paths, and waits only once."""
 
 PASSING = (503, 595, 596, 597, 599)
 NO_ROUTE = "No route to host"
 
 
 class Interrupted(ClusterFailed):
-    """The member accepted the connection, but dropped it or presented another certificate."""
+    """The node accepted the connection, but dropped it or presented another certificate."""
 
 
 def is_passing(response: Response) -> bool:
+    """Whether the response is a temporary failure that is worth a retry."""
     return response.status_code in PASSING and NO_ROUTE not in response.reason_phrase + response.text
 
 
 @define(eq=False)
 class Repeats:
-    """Those of one member."""
+    """Retries the reads from one node."""
 
     _rests_until: float = -inf
 
     async def read(self, ask: Callable[[], Awaitable[Response]]) -> Response:
-        """The first response that is no passing failure, or the last one. Raises like `ask`."""
+        """Call `ask` until its response is no temporary failure, or time is up, and return the last response.
+
+        Raises like `ask`.
+        """
         deadline, pauses = trio.current_time() + REPEAT_SECONDS, Pauses(longest=1.0)
         while True:
             try:
@@ -52,6 +56,10 @@ class Repeats:
             await pauses.wait()
 
     def _gives_up(self, deadline: float) -> bool:
+        """Whether to stop retrying.
+
+        Once `deadline` has passed, it suspends all retries for `REST_SECONDS`.
+        """
         now = trio.current_time()
         if self._rests_until <= now and deadline <= now:
             self._rests_until = now + REST_SECONDS

@@ -1,9 +1,9 @@
 """Reads responses of the Proxmox VE API.
 
-Unknown keys are ignored, because members can be newer than provd. A missing key or a wrong type is an
+Unknown keys are ignored, because nodes can be newer than provd. A missing key or a wrong type is an
 error. Only the status code says what failed: the messages differ between releases and are only quoted.
 
-`asked` is the member and the path of the request, for messages.
+`asked` is the node and the path of the request, for messages.
 """
 
 import re
@@ -26,11 +26,14 @@ MEANINGS = {
     596: "the node in question is too slow, or has a new certificate that the others accept within a minute",
     599: "the node in question does not answer",
 }
-"""By status. From 595 on they are pveproxy's own, for a request that it forwarded (pve-http-server)."""
+"""What each HTTP status means.
+
+From 595 on they are pveproxy's own, for a request that it forwarded (pve-http-server).
+"""
 
 
 class NodeRefused(ClusterFailed):
-    """A member answered with an error status."""
+    """A node answered with an error status."""
 
     def __init__(self, message: str, status: int) -> None:
         super().__init__(message)
@@ -54,14 +57,17 @@ def parse_line(value: object, _: object) -> str:
 
 
 def parse_number(value: object, _: object) -> int:
-    """Perl does not distinguish 7 from "7", and values from corosync.conf are always text."""
+    """Parse a whole number, also from a text of digits.
+
+    Perl does not distinguish 7 from "7", and values from corosync.conf are always text.
+    """
     if isinstance(value, str) and value.isascii() and value.isdigit() and len(value) < 20:
         return int(value)
     return input_parser.whole_number(value)
 
 
 def parse_flag(value: object, _: object) -> bool:
-    """Perl's own false is the empty text."""
+    """Parse 0 or 1, as a number or as text, into a bool. The empty text is Perl's own false."""
     if value not in (0, 1, "", "0", "1") or isinstance(value, float):
         raise Invalid("must be 0 or 1")
     return value in (1, "1")
@@ -74,7 +80,7 @@ PARSER.register_structure_hook(bool, parse_flag)
 
 
 def read_response(response: Response, asked: str) -> Any:
-    """The `data` of a successful response. Raises `ClusterFailed` with the member's message."""
+    """Return the `data` of a successful response. Raises `ClusterFailed` with the node's message."""
     try:
         document = response.json()
     except (ValueError, RecursionError):
@@ -90,7 +96,11 @@ def read_response(response: Response, asked: str) -> Any:
 
 
 def error_text(response: Response, envelope: dict[str, Any]) -> str:
-    """The reason is in the body since libpve-http-server-perl 5.2 (2025); before, in the status line only."""
+    """Return one line with the status, the reason and the parameter errors of a failed request.
+
+    The reason is in the body since libpve-http-server-perl 5.2 (2025), and before that only in the status
+    line.
+    """
     message = envelope.get("message")
     errors = envelope.get("errors")
     words = [str(response.status_code), message if isinstance(message, str) else response.reason_phrase]
@@ -100,12 +110,14 @@ def error_text(response: Response, envelope: dict[str, Any]) -> str:
 
 
 def rows(data: object, asked: str) -> list[dict[str, Any]]:
+    """Return `data` if it is a list of JSON objects. Raises `ClusterFailed` otherwise."""
     if not isinstance(data, list) or not all(isinstance(row, dict) for row in data):
         raise unexpected(asked, "no list of objects")
     return data
 
 
 def parse(shape: type[T], value: object, asked: str) -> T:
+    """Convert a value from an API response to `shape`. Raises `ClusterFailed` if it does not fit."""
     try:
         return input_parser.parse(shape, value, PARSER)
     except InputErrors as exc:
@@ -118,13 +130,15 @@ def parse_rows(shape: type[T], data: object, asked: str) -> list[T]:
 
 
 def with_underscores(row: Mapping[str, object]) -> Mapping[str, object]:
+    """Return the row with underscores for the hyphens in its keys, and without null values."""
     return {key.replace("-", "_"): value for key, value in row.items() if value is not None}
 
 
 def unexpected(asked: str, what: str) -> ClusterFailed:
+    """Return the error for a malformed response to the request `asked`. `what` says what is wrong with it."""
     return ClusterFailed(f"{asked} sent an unexpected response: {clip(what)}")
 
 
 def clip(text: str) -> str:
-    """One printable line of at most 300 characters."""
+    """Return the text as one printable line of at most 300 characters."""
     return " ".join("".join(c if c.isprintable() else " " for c in text[:1000]).split())[:300]

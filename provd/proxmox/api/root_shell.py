@@ -1,4 +1,4 @@
-"""Runs commands that have no API call, in the shell of a member's web interface.
+"""Runs commands that have no API call, in the shell of a node's web interface.
 
 The shell needs only root's password, and works without quorum. pve-manager 9.1 opens it (`termproxy`), and
 termproxy 1.1 defines the messages: `0:LENGTH:DATA` is typed into the terminal.
@@ -25,7 +25,9 @@ SECONDS = 15.0
 READ_SECONDS = 90.0
 AGAIN_SECONDS = 0.5
 ATTEMPTS = 6
-"""login(1) hangs up its terminal for a moment. On a busy member, termproxy can take that for the end."""
+"""How often a command is tried. login(1) hangs up its terminal for a moment, and on a busy node, termproxy
+can take that for the end.
+"""
 
 _END = re.compile(r"provd-exit-([0-9]+)")
 _GREETING = "unset HISTFILE; echo provd-ready-$$"
@@ -36,11 +38,14 @@ _PACKED = files(__package__).joinpath("packed.sh").read_text()
 
 
 async def read_as_root(member: ApiClient, command: str) -> Completed:
-    """For a long or slow command. Returns all its output, and its errors. Raises `ClusterFailed`."""
+    """Run a long or slow command in the node's web shell, and return all its output and errors.
+
+    Raises `ClusterFailed`.
+    """
     packed = encodebytes(gzip.compress(command.encode())).decode()
     done = await run_as_root(member, shell(_PACKED, packed), READ_SECONDS)
     try:
-        stdout, stderr = (b64decode(one, validate=True) for one in done.stdout.split(","))
+        stdout, stderr = (b64decode(part, validate=True) for part in done.stdout.split(","))
     except ValueError as exc:
         raise ClusterFailed(f"the shell of {member.name} gave an unreadable answer") from exc
     return Completed(
@@ -51,7 +56,10 @@ async def read_as_root(member: ApiClient, command: str) -> Completed:
 
 
 async def run_as_root(member: ApiClient, command: str, seconds: float | None = None) -> Completed:
-    """Run `command`, perhaps several times. Returns its last line. Raises `ClusterFailed`."""
+    """Run a command in the node's web shell, and return its exit status and the last line of its output.
+
+    If the terminal closes early, the command runs again. Raises `ClusterFailed`.
+    """
     for _ in range(ATTEMPTS - 1):
         with suppress(HTTPError):
             return await _run_once(member, command, seconds or SECONDS)
@@ -62,7 +70,10 @@ async def run_as_root(member: ApiClient, command: str, seconds: float | None = N
 
 
 async def _run_once(member: ApiClient, command: str, seconds: float) -> Completed:
-    """Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`."""
+    """Open a web shell and run the command in it.
+
+    Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`.
+    """
     path = f"/nodes/{member.node_name}"
     asked = f"{member.name}{path}/termproxy"
     match read_response(await member.send("POST", f"{path}/termproxy"), asked):
@@ -82,7 +93,10 @@ async def _run_once(member: ApiClient, command: str, seconds: float) -> Complete
 
 
 async def _await_shell(terminal: WebSocket) -> None:
-    """login(1) discards what the terminal holds. The shell would run the rest of a long command."""
+    """Wait until the shell reads its input, by typing a short command until it answers.
+
+    login(1) discards what the terminal holds. The shell would run the rest of a long command.
+    """
     output = ""
     while True:
         await _type(terminal, _GREETING)
@@ -93,6 +107,7 @@ async def _await_shell(terminal: WebSocket) -> None:
 
 
 async def _run_in(terminal: WebSocket, command: str) -> Completed:
+    """Type the command into the terminal, and return its exit status and the last line of its output."""
     output = ""
     await _type(terminal, f"echo; {command}; echo provd-exit-$?")
     while (end := _END.search(output)) is None:
@@ -102,5 +117,6 @@ async def _run_in(terminal: WebSocket, command: str) -> Completed:
 
 
 async def _type(terminal: WebSocket, line: str) -> None:
+    """Send one line of keyboard input to the terminal."""
     keys = f"{line}\n".encode()
     await terminal.send(b"0:%d:%s" % (len(keys), keys))

@@ -1,1 +1,5 @@
-"""How a member leaves the cluster, and how the rest of it is cleaned up."""
+"""Commands that change the cluster: joining and leaving it, migrating guests, and editing HA rules.
+
+The steps that decide when to run them are in `provd.cluster`. Commands that only read are in
+`provd.proxmox.read`.
+"""

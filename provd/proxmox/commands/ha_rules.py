@@ -14,21 +14,23 @@ async def forget_node(
 ) -> str:
     """Remove `node` from the rule, or delete a rule without other nodes. Returns a description.
 
-    `run` runs a command on a member. Without it, the API is used, which needs the privilege Sys.Console.
+    `run` runs a command on a node. Without it, the API is used, which needs the privilege Sys.Console.
     """
     path = f"/cluster/ha/{rule.kind}s/{rule.id}"
-    left = rule.written_without(node)
-    form = {"nodes": left} | ({"type": "node-affinity"} if rule.kind == "rule" else {})
+    remaining = rule.written_without(node)
+    form = {"nodes": remaining} | ({"type": "node-affinity"} if rule.kind == "rule" else {})
     try:
         if run is None:
-            response = await member.send("PUT", path, form) if left else await member.send("DELETE", path)
+            response = (
+                await member.send("PUT", path, form) if remaining else await member.send("DELETE", path)
+            )
             read_response(response, f"{member.name}{path}")
-        elif left:
+        elif remaining:
             options = (word for key, value in form.items() for word in (f"--{key}", value))
             await run(shell('pvesh set "$@"', path, *options))
         else:
             await run(shell('pvesh delete "$1"', path))
     except ClusterFailed as exc:
         raise ClusterFailed(f"the HA {rule.kind} {rule.id} still names {node}: {exc}") from exc
-    done = "no longer names it" if left else "was removed, because it named no other node"
+    done = "no longer names it" if remaining else "was removed, because it named no other node"
     return f"the HA {rule.kind} {rule.id} (nodes: {rule.written}) {done}"

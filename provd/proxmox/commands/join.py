@@ -1,4 +1,4 @@
-"""Shell scripts that make a new host a cluster member, and take that back.
+"""Shell scripts that make a new host a cluster node, and take that back.
 
 The host gets corosync's key and configuration on standard input, and does the rest with the programs of
 Proxmox VE. The join runs detached, so it continues without provd and without the connection.
@@ -23,11 +23,11 @@ WAITING_FOR_QUORUM = "waiting for quorum"
 JOINED = "joined"
 
 SYNC_SECONDS = 30
-"""How long a host that votes may wait for the cluster's /etc/pve before it stops its corosync. No member can
+"""How long a host that votes may wait for the cluster's /etc/pve before it stops its corosync. No node can
 write there during the transfer, so one that hangs would let their HA watchdogs expire."""
 
 
-# On a member. The key comes last: what a failed command printed is part of the error.
+# On a node. The key comes last: what a failed command printed is part of the error.
 _ADDNODE = """\
 LC_ALL=C pvecm addnode "$@" >&2 || exit
 r="${PROVD_ROOT:-}"
@@ -132,49 +132,71 @@ _CHANGE_VOTES = resources.files(__package__).joinpath("votes.sh").read_text()
 
 
 def addnode_command(hostname: str, options: Mapping[str, str]) -> str:
-    """On a member: list the host in the cluster. Prints corosync.conf and the key in base64."""
+    """Return the command with which a node adds the host to the cluster.
+
+    It prints corosync.conf and the key in base64.
+    """
     return shell(
         _ADDNODE, hostname, *(word for name, value in options.items() for word in (f"--{name}", value))
     )
 
 
 def name_command() -> str:
+    """Return the command that prints the host's name without its domain."""
     return shell('cut -d . -f 1 "${PROVD_ROOT:-}/etc/hostname"')
 
 
 def check_command(addresses: Iterable[IPAddress]) -> str:
-    """Print what prevents the host from joining, one reason per line. `addresses` are those of its links."""
+    """Return the command that prints what prevents the host from joining, one reason per line.
+
+    `addresses` are those of its links.
+    """
     return shell(_CHECK, *map(str, addresses))
 
 
 def start_command(operation_id: OperationId, sync_seconds: int = SYNC_SECONDS) -> str:
-    """Start to join, with `start_input` on standard input. Exit status 0: it runs."""
+    """Return the command that starts the join in the background, and exits with 0 if it runs.
+
+    It needs `start_input` on standard input.
+    """
     return shell(_START, _directory(operation_id), str(sync_seconds))
 
 
 def start_input(files: CorosyncFiles) -> bytes:
+    """Return the standard input for `start_command`: corosync.conf and the key, each as a line of base64."""
     return b"%s\n%s\n" % (b64encode(files.conf), b64encode(files.authkey))
 
 
 def progress_command(operation_id: OperationId) -> str:
-    """Print the last line of the join's log. The exit status says whether it runs."""
+    """Return the command that prints the last line of the join's log.
+
+    Its exit status says whether the join runs.
+    """
     return shell(_PROGRESS, _directory(operation_id))
 
 
 def undo_command() -> str:
-    """Stop every join and restore the host's own /etc/pve; print `undone` if that was necessary."""
+    """Return the command that stops every join and restores the host's own /etc/pve.
+
+    It prints `undone` if that was necessary.
+    """
     return shell(_UNDO)
 
 
 def finish_command(hostname: str) -> str:
-    """On the new member: make the join final, and remove the key of the host's former installation."""
+    """Return the command for the new node that makes the join final, and removes the key of its former
+    installation.
+    """
     return shell(_FINISH, hostname)
 
 
 def change_votes_command(hostname: str, *, old: int, new: int) -> str:
-    """On a member: change the votes of a node that still has the `old` ones, and print its votes."""
+    """Return the command that changes the votes of a node that still has the `old` ones, and prints its
+    votes. It runs on a node of the cluster.
+    """
     return shell(_CHANGE_VOTES, hostname, str(old), str(new))
 
 
 def _directory(operation_id: OperationId) -> str:
+    """Return the name of the directory in /run that has the log and the process ID of an operation's join."""
     return f"provd-join-{operation_id}"

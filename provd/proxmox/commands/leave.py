@@ -1,4 +1,4 @@
-"""Shell commands for a node that leaves its cluster: on the node itself, and on another member.
+"""Shell commands for a node that leaves its cluster: on the node itself, and on another node.
 
 This module only builds the commands, following `pvecm.adoc` in pve-docs (9.1). All of them can be repeated.
 PROVD_ROOT is a prefix for paths, so that tests can run them in a directory.
@@ -93,7 +93,7 @@ echo "$said"
 exit "$status"
 """
 
-# --- on another member ---------------------------------------------------------------------------
+# --- on another node ---------------------------------------------------------------------------
 
 # Exit status 3: the directory has configurations of guests, which only the operator may delete.
 # Without lrm_status, HA forgets that the node is in maintenance, and sends it services as soon as it joins.
@@ -160,12 +160,15 @@ GUESTS_THERE = 3
 
 
 def disarm_command() -> str:
-    """Prevent the node's HA services and corosync from starting again. corosync runs until it is stopped."""
+    """Return the command that prevents the node's HA services and corosync from starting again.
+
+    It stops the HA services, but corosync runs until it is stopped.
+    """
     return shell(_DISARM)
 
 
 def arm_command() -> str:
-    """Undo `disarm_command`."""
+    """Return the command that undoes `disarm_command`, and starts corosync and the HA services again."""
     return shell(FUNCTIONS + _ARM)
 
 
@@ -181,11 +184,13 @@ def migrate_command(
     storages: Iterable[tuple[str, str]] = (),
     shares: Iterable[str] = (),
 ) -> str:
-    """On the guest's node: migrate it, and wait for the end.
+    """Return the command for the guest's node that migrates the guest and waits for the end.
 
-    `shutdown`: if it runs, it may take so many seconds to shut down, and starts again afterwards, if need be
-    on its old node. It is never stopped hard. None: it moves live.
+    `shutdown`: a running guest may take so many seconds to shut down, and starts again afterwards, if need be
+    on its old node. It is never stopped hard. With None, it moves live.
+
     `storages`: local storages, each with the one that gets its volumes.
+
     `shares`: the keys of bind mounts that the target has too. They are marked as shared only meanwhile.
     """
     program = program_of(guest.kind)
@@ -198,55 +203,71 @@ def migrate_command(
 
 
 def boot_entry_command(mac: Mac) -> str:
-    """Succeeds if UEFI has the entry that `restart_command` selects."""
+    """Return a command that succeeds if UEFI has a PXE boot entry for this NIC, which `restart_command`
+    selects.
+    """
     return shell(_NETWORK_ENTRY + '[ -n "$entry" ]', "", mac.text.replace(":", ""))
 
 
 def restart_command(mac: Mac) -> str:
-    """Restart the machine after a moment, to boot from the network with the NIC `mac`."""
+    """Return the command that reboots the machine after a moment.
+
+    With UEFI, it selects a PXE boot from this NIC.
+    """
     return shell(_BOOT_FROM_NETWORK + _RESTART, "reboot", mac.text.replace(":", ""))
 
 
 def power_off_command() -> str:
-    """Power the machine off after a moment."""
+    """Return the command that powers the machine off after a moment."""
     return shell(_RESTART, "poweroff")
 
 
 def tidy_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
-    """Back up and remove the files of a removed node: its directory in /etc/pve/nodes and its root's key.
+    """Return the command that backs up and removes a former node's directory in /etc/pve/nodes and its root's
+    key.
 
-    Prints `copy PATH` and `guests VMID…`. `stamp` is part of the backup's name; an existing one is kept.
+    It prints `copy PATH` and `guests VMID…`. `stamp` is part of the backup's name; an existing one is kept.
     Raises `Invalid`.
     """
     return shell(_TIDY, _name(node), _name(stamp), "keep" if keep_settings else "")
 
 
 def maintenance_command(node: str, *, on: bool) -> str:
-    """Enable or disable HA maintenance mode (pve-ha-manager 3.6), which moves all services away from the
-    node."""
+    """Return the command that turns a node's HA maintenance mode on or off (pve-ha-manager 3.6).
+
+    That mode moves all services away from the node.
+    """
     return shell(_MAINTENANCE, _name(node), "enable" if on else "disable")
 
 
 def ignore_command(sid: str) -> str:
-    """HA then neither moves nor restarts the service."""
+    """Return the command that sets an HA service to `ignored`, so that HA neither moves nor restarts it.
+
+    It waits up to 30 s until HA has dropped the service.
+    """
     return shell(_IGNORE, sid)
 
 
 def manage_command(sid: str, *, started: bool) -> str:
+    """Return the command that makes HA manage a service again, in the state `started` or `stopped`."""
     return shell('ha-manager set "$1" --state "$2"', sid, "started" if started else "stopped")
 
 
 def delnode_command(node: str) -> str:
+    """Return the command that removes a node from the cluster."""
     return shell('LC_ALL=C pvecm delnode "$1"', _name(node))
 
 
 def expected_command(votes: int) -> str:
-    """Lower the expected votes until the next change of corosync.conf. Unsafe while other members may be
-    running."""
+    """Return the command that lowers the expected votes until the next change of corosync.conf.
+
+    It is unsafe while other nodes may be running.
+    """
     return shell('LC_ALL=C pvecm expected "$1"', str(votes))
 
 
 def _name(text: str) -> str:
+    """Return `text` if it is valid as a node name. Raises `Invalid` otherwise."""
     if _NAME.fullmatch(text) is None:
         raise Invalid(f"{text[:70]!r} is not the name of a node")
     return text

@@ -12,7 +12,7 @@ from provd.domain.text.secrets import Secret
 FORM = re.compile(r"([^\s:/!=]+@[A-Za-z][A-Za-z0-9.\-_]+![A-Za-z][A-Za-z0-9.\-_]+)=([0-9A-Za-z\-]{8,})")
 """User, realm and id as in pve-access-control; the secret is a UUID."""
 _DATED = re.compile(r"(.+)-([0-9]{10})-([0-9]{10})")
-"""The ID of an expiring token has its lifetime, so that a token in a file can tell it too."""
+"""Matches the ID of an expiring token, which has its lifetime so that a token in a file can tell it too."""
 
 
 @frozen
@@ -23,7 +23,7 @@ class ApiToken:
 
     @classmethod
     def parse(cls, text: Secret) -> Self:
-        """Raises `Invalid` without quoting the text."""
+        """Parse USER@REALM!ID=SECRET. Raises `Invalid` without quoting the text."""
         found = FORM.fullmatch(text.reveal().strip())
         if found is None:
             raise Invalid(
@@ -34,20 +34,24 @@ class ApiToken:
 
     @property
     def user(self) -> str:
+        """The token's owner, as USER@REALM."""
         return self.name.partition("!")[0]
 
     @property
     def id(self) -> str:
+        """The part of the token's name after the `!`."""
         return self.name.partition("!")[2]
 
     @property
     def stem(self) -> str:
-        """The part of the ID that a renewal keeps."""
+        """The token's ID without its lifetime. It stays the same when the token is renewed."""
         return found[1] if (found := _DATED.fullmatch(self.id)) else self.id
 
     @property
     def lifetime(self) -> tuple[datetime, datetime] | None:
-        """From and until. None: it does not expire, or provd has not named it."""
+        """The start and end of the token's validity, from its ID. None if it does not expire, or provd has
+        not named it.
+        """
         found = _DATED.fullmatch(self.id)
         if found is None:
             return None
@@ -55,7 +59,7 @@ class ApiToken:
 
     @property
     def text(self) -> Secret:
-        """What `parse` reads."""
+        """The whole token as USER@REALM!ID=SECRET, which `parse` reads."""
         return Secret(f"{self.name}={self.secret.reveal()}")
 
     @property

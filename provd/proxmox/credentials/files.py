@@ -15,13 +15,13 @@ from provd.system.private_key import parse_private_key
 
 @frozen(kw_only=True)
 class ClusterCredentials:
-    """None for missing ones."""
+    """provd's credentials for the cluster. Missing ones are None."""
 
     password: Secret | None = None
-    """Of root@pam."""
+    """The password of root@pam."""
     token: ApiToken | None = None
     key: KeyPair | None = None
-    """For SSH as root."""
+    """The key for SSH as root."""
 
     @property
     def has_own_access(self) -> bool:
@@ -30,7 +30,10 @@ class ClusterCredentials:
 
 
 def read_cluster_credentials(section: CredentialsSection, directory: Path | None) -> ClusterCredentials:
-    """`directory` has systemd's credentials. Raises `ConfigError` for a missing or invalid file."""
+    """Read the root password, the API token and the SSH key from their files.
+
+    `directory` has systemd's credentials. Raises `ConfigError` for a missing or invalid file.
+    """
     return ClusterCredentials(
         password=read_credential(section.cluster_password_file, "cluster-password", directory),
         token=read_token(section, directory),
@@ -39,6 +42,10 @@ def read_cluster_credentials(section: CredentialsSection, directory: Path | None
 
 
 def read_token(section: CredentialsSection, directory: Path | None) -> ApiToken | None:
+    """Read the API token from its file or systemd credential, or return None if there is none.
+
+    Raises `ConfigError`.
+    """
     text = read_credential(section.cluster_token_file, "cluster-token", directory, lines=True)
     try:
         return ApiToken.parse(text) if text is not None else None
@@ -47,6 +54,10 @@ def read_token(section: CredentialsSection, directory: Path | None) -> ApiToken 
 
 
 def read_key(section: CredentialsSection, directory: Path | None) -> KeyPair | None:
+    """Read the SSH key from its file or systemd credential, or return None if there is none.
+
+    Raises `ConfigError`.
+    """
     text = read_credential(section.cluster_ssh_key_file, "cluster-ssh-key", directory, lines=True)
     try:
         return parse_private_key(text) if text is not None else None
@@ -55,6 +66,6 @@ def read_key(section: CredentialsSection, directory: Path | None) -> KeyPair | N
 
 
 def credentials_dir(environ: Mapping[str, str]) -> Path | None:
-    """The directory with the systemd credentials of LoadCredential=."""
+    """Return the directory with the systemd credentials of LoadCredential=, or None if there is none."""
     directory = environ.get("CREDENTIALS_DIRECTORY")
     return Path(directory) if directory else None

@@ -16,28 +16,31 @@ _KEY = re.compile(
     rf"ssh-ed25519 ([A-Za-z0-9+/]{{68}}) (provd|provd for [\w-]+|provd in container \d+|{_USER})$",
     re.MULTILINE,
 )
-"""With the comments that provd, its script for a container and its manual use."""
+"""Matches an SSH key with a comment that provd, its script for a container or its manual uses."""
 
 
 @frozen(kw_only=True)
 class Others:
+    """The users, API tokens and SSH keys that other installations of provd have in the cluster."""
+
     users: Sequence[str]
     tokens: Sequence[str]
-    """Of users that stay."""
+    """The tokens of users that stay."""
     keys: Mapping[str, str]
-    """The comment of each, by its Base64."""
+    """The comment of each key, by its Base64."""
 
     @property
     def names(self) -> list[str]:
+        """A phrase for each user, token and key, for messages."""
         return [
-            *(f"the user {one}" for one in self.users),
-            *(f"the API token {one}" for one in self.tokens),
-            *(f'the SSH key "{one}"' for one in self.keys.values()),
+            *(f"the user {user}" for user in self.users),
+            *(f"the API token {token}" for token in self.tokens),
+            *(f'the SSH key "{comment}"' for comment in self.keys.values()),
         ]
 
 
 async def find_others(session: Session, own: ClusterCredentials) -> Others:
-    """Raises `OutsideFailed`."""
+    """List the users, API tokens and SSH keys of other installations of provd. Raises `OutsideFailed`."""
     user, stem = (own.token.user, own.token.stem) if own.token else ("", "")
     done = await session.run(commands.list_access_command(user))
     if done.exit_status != 0:
@@ -48,14 +51,17 @@ async def find_others(session: Session, own: ClusterCredentials) -> Others:
     # Each provd in a container has a token of the same user.
     ids = re.findall(r"^token (\S+)$", done.stdout, re.MULTILINE) if re.fullmatch(_USER, user) else []
     return Others(
-        users=[one for one in users if one != user],
-        tokens=[f"{user}!{one}" for one in ids if one != stem and not one.startswith(f"{stem}-")],
+        users=[name for name in users if name != user],
+        tokens=[f"{user}!{name}" for name in ids if name != stem and not name.startswith(f"{stem}-")],
         keys={body: name for body, name in _KEY.findall(done.stdout) if not own.key or body != own.key.body},
     )
 
 
 async def remove_others(session: Session, others: Others, own: ClusterCredentials) -> None:
-    """Returns when the cluster lists no other provd. Raises `OutsideFailed`."""
+    """Remove these users, tokens and keys, and verify that the cluster lists no other provd.
+
+    Raises `OutsideFailed`.
+    """
     errors = [
         (await session.run(command)).last_lines
         for command in (

@@ -23,11 +23,14 @@ from provd.store.retry import retry_delay
 from provd.system.ssh import Session
 
 SECONDS = 90.0
-"""For each member."""
+"""Time limit for renewing the token on one node."""
 LONGEST_SLEEP = 3600.0
-"""Trio's clock stands still while the machine sleeps."""
+"""The longest sleep in seconds. Trio's clock stands still while the machine sleeps."""
 QUIET_FAILURES = 5
-"""So many attempts take a little longer than the restart of a node."""
+"""The number of failures after which provd warns.
+
+So many attempts take a little longer than a node's reboot.
+"""
 
 TOKEN = BackgroundJob(
     name="token",
@@ -44,7 +47,10 @@ TOKEN = BackgroundJob(
 
 
 async def create_token(session: Session, user: str, present: ApiToken | None = None) -> ApiToken:
-    """Also creates the user if it is missing. Raises `ClusterFailed` and `SshFailed`."""
+    """Create an API token for `user` over SSH, and the user if it is missing.
+
+    Raises `ClusterFailed` and `SshFailed`.
+    """
     done = await session.run(commands.add_token_command(user, present))
     token = commands.parse_token(done.stdout)
     if token is None:
@@ -54,6 +60,8 @@ async def create_token(session: Session, user: str, present: ApiToken | None = N
 
 @frozen(eq=False)
 class OwnToken:
+    """The background job that renews provd's API token."""
+
     access: ClusterAccess
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -68,18 +76,20 @@ class OwnToken:
 
     @property
     def _lifetime(self) -> tuple[datetime, datetime] | None:
+        """The start and end of the current token's validity, or None if there is no token that expires."""
         token = self.access.credentials.token
         return token.lifetime if token is not None else None
 
     async def issue(self, session: Session) -> ApiToken:
         """Create provd's user if it is missing, and a new token, and use that from now on.
 
-        `session` is root's, on a member with quorum. Raises `ClusterFailed` and `SshFailed`.
+        `session` is root's, on a node with quorum. Raises `ClusterFailed` and `SshFailed`.
         """
         present = self.access.credentials.token
         token = await create_token(session, present.user if present else self.access.own_user, present)
 
         def save(change: Change) -> None:
+            """Store and log the new token. Raises `ClusterFailed` if the old one has changed meanwhile."""
             if self.access.credentials.token != present:
                 raise ClusterFailed("provd's access to the cluster has changed meanwhile")
             self.access.set_token(change.db, token)
@@ -91,7 +101,10 @@ class OwnToken:
         return token
 
     async def serve(self) -> None:
-        """Renew the token after half of its lifetime. That needs only SSH, so it also works after the end."""
+        """Renew the token whenever half of its lifetime is over, forever.
+
+        That needs only SSH, so it also works after the token has expired.
+        """
         failures = 0
         while True:
             changed = self.fleet.change_signal.next()
@@ -114,29 +127,37 @@ class OwnToken:
             await trio.sleep(retry_delay(failures) if failures else min(pause, LONGEST_SLEEP))
 
     async def _renew(self, *, needs_ticket: bool) -> str:
-        """The errors of all members, unless one has done it."""
+        """Try to get a new token from each node in turn. Returns an empty string on success, or else all
+        errors.
+
+        With `needs_ticket`, it first fetches a ticket to use until then.
+        """
         problems = []
-        for member in self.connection.remembered():
+        for node in self.connection.remembered():
             try:
                 with trio.fail_after(SECONDS):
-                    async with self.admin.open_node(member.name) as session:
+                    async with self.admin.open_node(node.name) as session:
                         if needs_ticket:
                             await self._fetch_ticket(session)
                         await self.issue(session)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
-                problems.append(str(exc) or f"{member.name} did not respond")
+                problems.append(str(exc) or f"{node.name} did not respond")
             else:
                 return ""
         return "; ".join(problems) or "provd knows no node"
 
     async def _fetch_ticket(self, session: Session) -> None:
-        """Without quorum there is no new token, but provd has to read the cluster to replace a dead node."""
+        """Get a login ticket over SSH, to use in place of the token.
+
+        Without quorum there is no new token, but provd has to read the cluster to replace a dead node.
+        """
         if (token := self.access.credentials.token) is not None:
             done = await session.run(commands.ticket_command(token.user))
             if (ticket := commands.parse_ticket(done.stdout)) is not None:
                 self.logins.stand_ins[token.name] = ticket
 
     async def _warn(self, end: datetime, problem: str) -> None:
+        """Write a warning to the activity log that the token, which expires at `end`, cannot be renewed."""
         message = (
             f"provd cannot renew its API token, which is valid until {end:%Y-%m-%d %H:%M} UTC: {problem}"
         )

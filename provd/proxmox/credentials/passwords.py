@@ -14,6 +14,8 @@ from provd.store.change_signal import ChangeSignal
 
 
 class ClusterPasswords:
+    """Holds the configured root password, and those that were entered for single operations."""
+
     def __init__(self, access: ClusterAccess) -> None:
         self.configured = access.credentials.password
         self._access = access
@@ -31,17 +33,23 @@ class ClusterPasswords:
         return self.configured is None and not self._access.credentials.has_own_access
 
     def give(self, operation_id: OperationId, password: Secret) -> None:
+        """Keep an entered password for this operation, and wake the operation if it waits for one."""
         self._given[operation_id] = password
         self._change_signal.notify()
 
     def forget(self, operation_id: OperationId) -> None:
+        """Drop the password that was entered for this operation."""
         self._given.pop(operation_id, None)
 
     def of(self, operation_id: OperationId) -> Secret | None:
+        """Return the password that was entered for this operation, or else the configured one, or None."""
         return self._given.get(operation_id) or self.configured
 
     async def add_to(self, context: OperationContext) -> OperationContext:
-        """The context with the password, if one is needed. Waits without a deadline until it is entered."""
+        """Return the context with the root password.
+
+        If one is needed, it waits without a deadline until it is entered.
+        """
         operation_id = context.operation.id
         if self.of(operation_id) is None and self.must_be_entered:
             await context.report(

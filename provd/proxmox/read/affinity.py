@@ -1,4 +1,4 @@
-"""Where HA may put its services: by groups (pve-ha-manager 4.0) or by rules (5.0)."""
+"""Reads where HA may put its services, from groups (pve-ha-manager 4.0) or rules (5.0)."""
 
 from collections.abc import Mapping, Sequence
 
@@ -51,14 +51,19 @@ class _ManagerStatus:
 
 
 async def read_displaced(member: ApiClient, node: str) -> frozenset[int]:
-    """The guests that HA moves back when the maintenance of `node` ends. Raises `ClusterFailed`."""
+    """Return the IDs of the guests that HA moves back when the maintenance of `node` ends.
+
+    Raises `ClusterFailed`.
+    """
     path = "/cluster/ha/status/manager_status"
     manager = parse(_ManagerStatus, await member.get(path), f"{member.name}{path}").manager_status
-    return frozenset(_vmid(sid) for sid, it in manager.service_status.items() if it.maintenance_node == node)
+    return frozenset(
+        _vmid(sid) for sid, service in manager.service_status.items() if service.maintenance_node == node
+    )
 
 
 async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
-    """Raises `ClusterFailed`."""
+    """Return the placement rules of each guest that HA manages, by its ID. Raises `ClusterFailed`."""
     asked = f"{member.name}/cluster/ha"
     status = rows(await member.get(HA_STATUS), asked)
     rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
@@ -71,18 +76,24 @@ async def read_affinities(member: ApiClient) -> Mapping[int, Affinity]:
 
 
 def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping[int, Affinity]:
-    """Raises `ValueError`."""
+    """Combine the enabled HA rules and groups into one `Affinity` per guest ID. Services in the state
+    `ignored` are left out. Raises `ValueError` for an ID or a priority that is no number.
+    """
     managed = {_vmid(row.sid): row for row in status if row.sid and row.state != "ignored"}
-    found = {vmid: Affinity(node=row.node, failback=row.failback) for vmid, row in managed.items()}
-    for rule in (one for one in rules if not one.disable):
+    by_vmid = {vmid: Affinity(node=row.node, failback=row.failback) for vmid, row in managed.items()}
+    for rule in (rule for rule in rules if not rule.disable):
         named = {_vmid(sid) for sid in rule.resources.split(",") if sid}
         named |= {vmid for vmid, row in managed.items() if rule.group and row.group == rule.group}
-        for vmid in named & found.keys():
-            found[vmid] = _with_rule(found[vmid], rule, named - {vmid})
-    return found
+        for vmid in named & by_vmid.keys():
+            by_vmid[vmid] = _with_rule(by_vmid[vmid], rule, named - {vmid})
+    return by_vmid
 
 
 def _with_rule(affinity: Affinity, rule: RuleRow, others: set[int]) -> Affinity:
+    """Return `affinity` with one HA rule or group applied.
+
+    `others` are the other guests that the rule names.
+    """
     if rule.group:
         affinity = evolve(affinity, failback=not rule.nofailback)
     if rule.nodes:
@@ -98,4 +109,5 @@ def _with_rule(affinity: Affinity, rule: RuleRow, others: set[int]) -> Affinity:
 
 
 def _vmid(sid: str) -> int:
+    """Return the guest ID in an HA service ID like `vm:100`."""
     return int(sid.rpartition(":")[2])

@@ -13,6 +13,8 @@ _JOBS = "/cluster/backup"
 
 @frozen(kw_only=True)
 class BackupJob:
+    """A row of `/cluster/backup`."""
+
     id: str
     enabled: bool = True
     storage: str = ""
@@ -32,13 +34,16 @@ class _Resource:
 
 @frozen
 class BackupJobs:
+    """The cluster's backup jobs, and the resource pool of each guest by its ID."""
+
     jobs: Sequence[BackupJob]
     pools: Mapping[int, str]
 
     def of(self, vmid: int) -> list[BackupJob]:
-        """Also those that are disabled, or run on another node."""
+        """Return the jobs that select this guest, also those that are disabled or run on another node."""
 
         def selects(job: BackupJob) -> bool:
+            """Whether the job includes the guest: by its pool, by its ID, or by not excluding it."""
             if job.pool:
                 return job.pool == self.pools.get(vmid)
             if job.vmid:
@@ -49,7 +54,7 @@ class BackupJobs:
 
 
 async def read_jobs(run: Run) -> BackupJobs:
-    """Raises `ClusterFailed`."""
+    """Read the cluster's backup jobs and the pools of its guests over SSH. Raises `ClusterFailed`."""
     answers = await query_cluster(run, [_JOBS])
-    pools = {one.vmid: one.pool for one in answers.table(_Resource, "/cluster/resources")}
+    pools = {row.vmid: row.pool for row in answers.table(_Resource, "/cluster/resources")}
     return BackupJobs(answers.table(BackupJob, _JOBS), pools)

@@ -1,4 +1,7 @@
-"""Lists the backups of guests, and reads from each one whose it is and which volumes it has."""
+"""Lists the backups of guests, and reads from each one whose it is and which volumes it has.
+
+Every function that runs a command raises `ClusterFailed` if it fails.
+"""
 
 import json
 import re
@@ -29,28 +32,35 @@ _NAME = re.compile(r"[^:]+:backup/(?:vzdump-(qemu|lxc)-([0-9]{1,9})-|(vm|ct)/([0
 
 @frozen(kw_only=True)
 class ListedBackup:
+    """A backup of a guest, as its storage lists it."""
+
     volume: str
     kind: str
     vmid: int
     at: datetime
+    """Why it cannot be used. Empty if nothing is known against it."""
     defect: str
     size: int = 0
     is_final: bool = False
-    """provd has made it before an installation, without the volumes that were not erased."""
+    """Whether provd made it before an installation, without the volumes that were not erased."""
     node: str = ""
-    """The member on whose own storage it is. Empty: its storage is shared."""
+    """The node on whose local storage it is. Empty if its storage is shared."""
 
     @property
     def storage(self) -> str:
+        """The ID of the storage that has the backup."""
         return self.volume.partition(":")[0]
 
     @property
     def place(self) -> tuple[str, str]:
+        """The backup's storage and node. The node is empty for a shared storage."""
         return self.storage, self.node
 
 
 @frozen
 class BackupContent:
+    """The guest configuration in a backup, and the volumes that the backup includes."""
+
     config: GuestConfig
     holds: frozenset[str]
     """The keys of the volumes whose data it has."""
@@ -58,7 +68,7 @@ class BackupContent:
 
 
 async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequence[ListedBackup]:
-    """All functions raise `ClusterFailed`."""
+    """List the backups of these guests on a storage. Raises `ClusterFailed`."""
     output = await output_of(run, shell(_LIST, storage, *map(str, vmids)))
     return [
         ListedBackup(
@@ -78,30 +88,38 @@ async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequen
 
 
 def _defect(size: str, state: str) -> str:
-    """A backup server lists an unfinished backup with the size 1 (pve-storage, PBSPlugin.pm)."""
+    """Return why a backup with this size and verification state is unusable, or an empty string.
+
+    A backup server lists an unfinished backup with the size 1 (pve-storage, PBSPlugin.pm).
+    """
     if state not in ("", "ok"):
         return "its verification has failed"
     return "it is empty or unfinished" if size in ("0", "1") else ""
 
 
 async def read_content(run: Run, backup: ListedBackup) -> BackupContent:
+    """Read the guest configuration in a backup, and which volumes it includes. Raises `ClusterFailed`."""
     return _content(backup, await output_of(run, shell(_CONFIG, backup.volume)))
 
 
 async def read_contents(
     run: Run, node: str, listed: Collection[ListedBackup]
 ) -> Mapping[ListedBackup, BackupContent]:
-    """With one command on `node`. For each one that is missing, `read_content` tells why."""
-    paths = {one: f"/nodes/{node}/vzdump/extractconfig?volume={one.volume}" for one in listed}
+    """Read the contents of several backups with one command on `node`.
+
+    Unreadable ones are left out: `read_content` tells why.
+    """
+    paths = {backup: f"/nodes/{node}/vzdump/extractconfig?volume={backup.volume}" for backup in listed}
     answers = Answers(await output_of(run, shell('timeout 40 perl -e "$@"', GET_ALL, *paths.values())), node)
-    found = {}
-    for one, path in paths.items():
+    contents = {}
+    for backup, path in paths.items():
         with suppress(ClusterFailed):
-            found[one] = _content(one, answers.text(path))
-    return found
+            contents[backup] = _content(backup, answers.text(path))
+    return contents
 
 
 def _content(backup: ListedBackup, answer: str) -> BackupContent:
+    """Parse the JSON reply of `vzdump/extractconfig` for this backup. Raises `ClusterFailed`."""
     try:
         text = json.loads(answer)
     except ValueError:
@@ -111,7 +129,11 @@ def _content(backup: ListedBackup, answer: str) -> BackupContent:
     config = GuestConfig.parse("\t".join(line for line in text.splitlines() if not line.startswith("#")))
     if backup.kind == "qemu":
         return BackupContent(config, frozenset(re.findall(r"(?m)^#qmdump#map:(\w+):", text)), backup.at)
-    held = (one.key for one in config.volumes() if one.key == "rootfs" or (one.storage and one.backup))
+    held = (
+        volume.key
+        for volume in config.volumes()
+        if volume.key == "rootfs" or (volume.storage and volume.backup)
+    )
     return BackupContent(config, frozenset(held), backup.at)
 
 
@@ -150,13 +172,16 @@ def why_unfit(content: BackupContent, guest: StoredGuest, *, is_chosen: bool = F
 
 
 async def read_id_rules(run: Run) -> Mapping[str, str]:
-    """The option `next-id` of the datacenter."""
+    """Return the parts of the datacenter option `next-id`, such as `lower`, `upper` and `enforce`."""
     text = await output_of(run, shell(_NEXT_ID))
     return dict(part.strip().partition("=")[::2] for part in text.split(","))
 
 
 def why_id_is_refused(rules: Mapping[str, str], vmid: int) -> str:
-    """A restore that overwrites nothing counts as a new guest (pve-guest-common, GuestID.pm)."""
+    """Return why the option `next-id` prevents a restore under this ID, or an empty string.
+
+    A restore that overwrites nothing counts as a new guest (pve-guest-common, GuestID.pm).
+    """
     lower, upper = (rules.get(key, "") for key in ("lower", "upper"))
     allowed = range(int(lower) if lower.isdecimal() else 100, int(upper) if upper.isdecimal() else 1_000_000)
     if is_true(rules.get("enforce")) and (is_true(rules.get("unique")) or vmid not in allowed):
@@ -165,8 +190,8 @@ def why_id_is_refused(rules: Mapping[str, str], vmid: int) -> str:
 
 
 async def read_bound_jobs(run: Run, node: str) -> tuple[str, ...]:
-    """The IDs of the enabled backup jobs that only run on `node`. Raises `ClusterFailed`."""
+    """Return the IDs of the enabled backup jobs that only run on `node`. Raises `ClusterFailed`."""
     script = 'cd "${PROVD_ROOT:-}/etc/pve/nodes" && { [ ! -e ../jobs.cfg ] || cat ../jobs.cfg; }'
     jobs = re.findall(r"(?m)^vzdump: *(\S+).*((?:\n[ \t].*)*)", await output_of(run, shell(script)))
     lines = {name: [line.split() for line in body.splitlines()] for name, body in jobs}
-    return tuple(name for name, it in lines.items() if ["node", node] in it and ["enabled", "0"] not in it)
+    return tuple(name for name, job in lines.items() if ["node", node] in job and ["enabled", "0"] not in job)

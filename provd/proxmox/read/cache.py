@@ -18,12 +18,17 @@ T = TypeVar("T")
 
 @define(eq=False)
 class SharedAnswers:
+    """A cache of query results. Concurrent callers of the same query wait for one request."""
+
     is_open: bool = field(init=False, default=True)
     _found: dict[Hashable, object] = field(init=False, factory=dict)
     _asking: dict[Hashable, trio.Lock] = field(init=False, factory=lambda: defaultdict(trio.Lock))
 
     async def get(self, question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
-        """If `ask` raises or is cancelled, the next caller asks again."""
+        """Return the cached result for `question`, or call `ask` and cache its result.
+
+        If `ask` raises or is cancelled, the next caller asks again.
+        """
         async with self._asking[question]:
             if question not in self._found:
                 self._found[question] = await ask()
@@ -35,7 +40,10 @@ _DRY_RUN: ContextVar[SharedAnswers | None] = ContextVar("answers of a dry run", 
 
 @contextmanager
 def one_dry_run() -> Iterator[None]:
-    """Nothing inside may change the cluster or start an operation."""
+    """Cache the results of `once_per_dry_run` during this block.
+
+    Nothing inside may change the cluster or start an operation.
+    """
     answers = SharedAnswers()
     token = _DRY_RUN.set(answers)
     try:
@@ -46,10 +54,14 @@ def one_dry_run() -> Iterator[None]:
 
 
 def is_dry_run() -> bool:
+    """Whether the current task is inside a `one_dry_run` block that has not ended."""
     return (answers := _DRY_RUN.get()) is not None and answers.is_open
 
 
 async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
-    """Outside of a dry run, it always asks. `question` has everything on which the answer depends."""
+    """Return the result of `ask`, which is cached during a dry run and never outside of one.
+
+    `question` is the cache key, and must have everything on which the result depends.
+    """
     answers = _DRY_RUN.get()
     return await (answers.get(question, ask) if answers is not None and answers.is_open else ask())

@@ -1,4 +1,4 @@
-"""Asks members what they offer to guests.
+"""Asks nodes what they offer to guests.
 
 The API is not enough: it lists bridges that are only configured, and counts the cache of ZFS as used memory.
 """
@@ -17,12 +17,12 @@ from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Session
 
 OpenNode = Callable[[str], AbstractAsyncContextManager[Session]]
-"""`ClusterAdmin.open_node`."""
+"""Opens an SSH session on the node with that name, like `ClusterAdmin.open_node`."""
 
 ASK_SECONDS = 15.0
 
 RESERVE = 512 << 20
-"""Bytes of memory that stay free for the member itself."""
+"""Bytes of memory that stay free for the node itself."""
 
 _ASK = """\
 r="${PROVD_ROOT:-}"
@@ -38,11 +38,16 @@ for file; do [ ! -e "$r$file" ] || printf 'file %s\\n' "$file"; done
 async def read_capacities(
     open_node: OpenNode, nodes: Iterable[str], snippets: Mapping[str, str], paths: Collection[str] = ()
 ) -> Mapping[str, Capacity | str]:
-    """`snippets` has the path of each one to look for. A text says why a node did not answer."""
-    found: dict[str, Capacity | str] = {}
+    """Ask all nodes at once over SSH for their free memory, processor, interfaces and files.
+
+    `snippets` has the path of each snippet to look for, and `paths` other files. A node that fails gets a
+    text with the reason instead of a `Capacity`.
+    """
+    capacities: dict[str, Capacity | str] = {}
     command = shell(_ASK, *sorted({*snippets.values(), *paths}))
 
-    async def look(node: str) -> str:
+    async def query(node: str) -> str:
+        """Run the command on the node and return its output."""
         async with open_node(node) as session:
             done = await session.run(command)
         if done.exit_status != 0:
@@ -50,33 +55,40 @@ async def read_capacities(
         return done.stdout
 
     async def ask(node: str) -> None:
-        found[node] = "no response"
+        """Record the node's capacity, or why it could not be read in time."""
+        capacities[node] = "no response"
         with trio.move_on_after(ASK_SECONDS):
             try:
-                output = await once_per_dry_run(("capacity", node, command), partial(look, node))
-                found[node] = parse_capacity(output, snippets, paths)
+                output = await once_per_dry_run(("capacity", node, command), partial(query, node))
+                capacities[node] = parse_capacity(output, snippets, paths)
             except (ClusterFailed, SshFailed) as exc:
-                found[node] = str(exc)
+                capacities[node] = str(exc)
 
     async with trio.open_nursery() as nursery:
         for node in nodes:
             nursery.start_soon(ask, node)
-    return found
+    return capacities
 
 
 def parse_capacity(output: str, snippets: Mapping[str, str], paths: Collection[str] = ()) -> Capacity | str:
-    said = dict(re.findall(r"^([\w ]+?)[ \t]*: *(.*)$", output, re.MULTILINE))
+    """Parse what a node printed for `read_capacities`. Returns a reason instead if its memory is missing.
+
+    The part of the ZFS cache that can shrink counts as free memory, and `RESERVE` does not.
+    """
+    values = dict(re.findall(r"^([\w ]+?)[ \t]*: *(.*)$", output, re.MULTILINE))
     try:
-        available = int(said.get("Mem", "").rpartition(" ")[2])
-        cache = max(int(said.get("arc size", 0)) - int(said.get("arc c_min", 0)), 0)
+        available = int(values.get("Mem", "").rpartition(" ")[2])
+        cache = max(int(values.get("arc size", 0)) - int(values.get("arc c_min", 0)), 0)
     except ValueError:
         return "it did not report its memory"
-    model = f"{said.get('cpu family')}/{said['model']}" if "model" in said else said.get("model name", "")
-    flags = frozenset(said.get("flags", "").split())
+    model = (
+        f"{values.get('cpu family')}/{values['model']}" if "model" in values else values.get("model name", "")
+    )
+    flags = frozenset(values.get("flags", "").split())
     return Capacity(
         memory=max(available + cache - RESERVE, 0),
-        processor=Processor(vendor=said.get("vendor_id", ""), model=model, flags=flags),
-        interfaces=frozenset(said.get("interfaces", "").split()),
+        processor=Processor(vendor=values.get("vendor_id", ""), model=model, flags=flags),
+        interfaces=frozenset(values.get("interfaces", "").split()),
         snippets=frozenset(name for name, path in snippets.items() if f"\nfile {path}\n" in output),
         paths=frozenset(path for path in paths if f"\nfile {path}\n" in output),
     )

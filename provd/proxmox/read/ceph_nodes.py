@@ -1,4 +1,4 @@
-"""Finds the members that run Ceph.
+"""Finds the nodes that run Ceph.
 
 Only a node with Ceph's packages can list its services. The others answer "not installed", which says nothing
 about the rest of the cluster (pve-manager 9.2, check_ceph_inited).
@@ -22,20 +22,28 @@ NODE_SECONDS = 8.0
 
 @frozen
 class CephNodes:
+    """The nodes that are known to run Ceph services, and those that could not be checked."""
+
     names: frozenset[str] = frozenset()
     unread: Mapping[str, str] = MappingProxyType({})
     """The nodes that may run Ceph too, each with the reason why provd could not ask it."""
 
 
 async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes:
-    """Raises `ClusterFailed` if `member` gives no clear answer."""
+    """Find the nodes that run Ceph services. If the connected node has no Ceph, the other online nodes are
+    asked.
+
+    Raises `ClusterFailed` if the connected node gives no clear answer.
+    """
     path = "/cluster/ceph/metadata"
     try:
         return CephNodes(parse_ceph_nodes(await member.get(path), f"{member.name}{path}"))
     except NodeRefused as exc:
-        if _says(exc, "not initialized"):  # Ceph's configuration is in /etc/pve, which all members share.
+        if _is_error_with(
+            exc, "not initialized"
+        ):  # Ceph's configuration is in /etc/pve, which all members share.
             return CephNodes()
-        if not _says(exc, "not installed"):
+        if not _is_error_with(exc, "not installed"):
             raise
     unread = {node.name: f"{node.name} is offline" for node in status.nodes if not node.online}
     for name in (node.name for node in status.nodes if node.online and not node.local):
@@ -45,33 +53,37 @@ async def find_ceph_nodes(member: ApiClient, status: ClusterStatus) -> CephNodes
         except trio.TooSlowError:
             unread[name] = f"{name} did not respond within {NODE_SECONDS:.0f} s"
         except ClusterFailed as exc:
-            if _says(exc, "not initialized"):
+            if _is_error_with(exc, "not initialized"):
                 return CephNodes()
-            if not _says(exc, "not installed"):
+            if not _is_error_with(exc, "not installed"):
                 unread[name] = str(exc)
     return CephNodes(unread=unread)
 
 
-def _says(failure: ClusterFailed, words: str) -> bool:
+def _is_error_with(failure: ClusterFailed, words: str) -> bool:
+    """Whether the failure is an API response with status 500 whose message contains `words`."""
     return isinstance(failure, NodeRefused) and failure.status == 500 and words in str(failure)
 
 
 async def _listed_by(member: ApiClient, node: str) -> frozenset[str]:
-    """All nodes with Ceph services. `member` forwards these requests to `node`."""
-    found: set[str] = set()
+    """Return all nodes with Ceph services, as `node` lists them.
+
+    The connected node forwards the requests to it.
+    """
+    hosts: set[str] = set()
     for kind in ("mon", "mgr", "mds", "osd"):
         path = f"/nodes/{quote(node, safe='')}/ceph/{kind}"
         data, asked = await member.get(path), f"{member.name}{path}"
         if kind == "osd":
             data = [data.get("root") if isinstance(data, dict) else None]
-        found.update(_hosts(data, asked))
-        if not found:
+        hosts.update(_hosts(data, asked))
+        if not hosts:
             raise unexpected(asked, "no monitor")
-    return frozenset(found)
+    return frozenset(hosts)
 
 
 def _hosts(data: object, asked: str) -> Iterator[str]:
-    """The hosts in a list of services, or in the tree of OSDs."""
+    """Yield the short host names in a list of Ceph services, or in the tree of OSDs."""
     for row in rows(data, asked):
         if row.get("host"):
             yield parse(str, row["host"], asked).partition(".")[0]

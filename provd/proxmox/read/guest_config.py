@@ -32,73 +32,91 @@ _RUNTIME = re.compile(r"/((var/)?run(?!/(media|mnt|mount)(/|$))|var/lock)(/|$)")
 
 
 def is_runtime_path(path: str) -> bool:
-    """Whether it is in /run, which is empty after each boot. Disks are mounted below /run/media."""
+    """Whether the path is in /run or /var/lock, which are empty after each boot.
+
+    The directories for mounted disks, such as /run/media, do not count.
+    """
     return _RUNTIME.match(path) is not None
 
 
 def holds_data(path: str) -> bool:
-    """Of all devices, only a disk does."""
+    """Whether the path can hold data: it is outside of /dev, or it is a block device."""
     return not path.startswith("/dev/") or _BLOCK_DEVICE.match(path) is not None
 
 
 def is_true(value: str | None) -> bool:
+    """Whether a value in a Proxmox VE configuration means true: `1`, `yes`, `on` or `true`."""
     return (value or "").lower() in ("1", "yes", "on", "true")
 
 
 @frozen
 class Volume:
+    """A disk, mount point or CD drive in a guest's configuration."""
+
     key: str
     name: str
     """`storage:volume`, or a path on the node."""
     size: int
     shared: bool
     replicate: bool = True
-    """A replication job of the guest includes it, if it is on ZFS."""
+    """Whether a replication job of the guest includes it, if it is on ZFS."""
     is_cdrom: bool = False
     backup: bool = False
-    """It has `backup=1`, without which a backup leaves a mount point out."""
+    """Whether it has `backup=1`, without which a backup leaves a mount point out."""
 
     @property
     def storage(self) -> str:
+        """The ID of the volume's storage. Empty for a path on the node, or an empty CD drive."""
         return self.name.partition(":")[0] if ":" in self.name and not self.name.startswith("/") else ""
 
 
 @frozen
 class HostPath:
-    """A device, directory or file of the node that a guest uses, and that a migration does not look at."""
+    """A device, directory or file of the node that a guest uses, and that a migration does not check."""
 
     key: str
     path: str
-    """Or `dir:NAME` for a directory mapping."""
+    """The path on the node, or `dir:NAME` for a directory mapping."""
     optional: bool = False
     is_program: bool = False
 
     @property
     def is_mapped(self) -> bool:
-        """The operator has named a directory for each node, and Proxmox VE checks that a target has one."""
+        """Whether it is a directory mapping.
+
+        The operator has then named a directory for each node, and Proxmox VE checks that a migration target
+        has one.
+        """
         return self.path.startswith("dir:")
 
     @property
     def is_common(self) -> bool:
-        """Whether the same path on another node serves as well. That of a stick or of data does not."""
+        """Whether the same path on another node serves as well. That of a USB stick or of data does not."""
         return self.is_program or is_runtime_path(self.path) or _COMMON.match(self.path) is not None
 
     @property
     def is_portable(self) -> bool:
+        """Whether the guest can keep it on any node: every node has it, or it is optional and `is_common`."""
         return self.path in _ON_EACH_NODE or (self.optional and self.is_common)
 
 
 @frozen
 class GuestConfig:
+    """The parsed configuration file of a virtual machine or container."""
+
     settings: Mapping[str, str]
     has_snapshots: bool
     raw: tuple[tuple[str, str], ...] = ()
     """The keys of a container that go to LXC unchanged."""
     sections: tuple["GuestConfig", ...] = ()
+    """The sections of snapshots and pending changes."""
 
     @classmethod
     def parse(cls, text: str) -> Self:
-        """`text` has tabs for line ends. Snapshots and pending changes follow in sections."""
+        """Parse a configuration file whose line ends were replaced by tabs.
+
+        Snapshots and pending changes follow in sections.
+        """
         current, *sections = text.split("\t[")
         return cls(
             dict(_SETTING.findall(current)),
@@ -108,7 +126,7 @@ class GuestConfig:
         )
 
     def without(self, keys: Collection[str]) -> Self:
-        """Return it without these keys. Portable mounts and empty CD drives stay."""
+        """Return a copy without these keys. Portable mounts and empty CD drives stay."""
         kept = [*self.portable_mounts, *((key, "none,media=cdrom") for key in keys)]
         settings = dict(line for line in self.settings.items() if line[0] not in keys or line in kept)
         raw = tuple(line for line in self.raw if line[0] not in keys or line in kept)
@@ -121,10 +139,11 @@ class GuestConfig:
             line
             for line in self.raw
             if line[0] == "lxc.mount.entry"
-            and all(one.is_portable for one in GuestConfig({}, False, (line,)).paths())
+            and all(path.is_portable for path in GuestConfig({}, False, (line,)).paths())
         ]
 
     def volumes(self) -> Iterator[Volume]:
+        """Iterate over the current disks, mount points and CD drives, including unused disks."""
         return iter(self._parsed_volumes)
 
     @cached_property
@@ -132,14 +151,17 @@ class GuestConfig:
         return tuple(self._volumes(filter(_DISK.fullmatch, self.settings)))
 
     def all_volumes(self) -> Iterator[Volume]:
-        """With saved memory, and with the volumes that only a snapshot or a pending change has."""
-        found: dict[str, Volume] = {}
+        """Iterate over the current volumes, saved memory, and those of snapshots and pending changes, each
+        once.
+        """
+        by_name: dict[str, Volume] = {}
         for config in (self, *self.sections):
-            for one in (*config.volumes(), *config._volumes(config.settings.keys() & {"vmstate"})):
-                found.setdefault(one.name, one)
-        return iter(found.values())
+            for volume in (*config.volumes(), *config._volumes(config.settings.keys() & {"vmstate"})):
+                by_name.setdefault(volume.name, volume)
+        return iter(by_name.values())
 
     def paths(self) -> Iterator[HostPath]:
+        """Iterate over the node's devices, directories and files that the guest uses, except volumes."""
         return iter(self._parsed_paths)
 
     @cached_property
@@ -147,6 +169,7 @@ class GuestConfig:
         return tuple(self._paths())
 
     def _paths(self) -> Iterator[HostPath]:
+        """Yield the node's paths in `devN`, `virtiofsN`, `args` and the raw LXC keys."""
         for key in self.settings:
             if re.fullmatch(r"dev\d+", key) and (path := self.options(key, "path").get("path")):
                 yield HostPath(key, path)
@@ -163,36 +186,43 @@ class GuestConfig:
 
     @property
     def belongings(self) -> tuple[str, ...]:
-        """Each volume and path that can have its data, like `mp0 /tank/films`."""
-        volumes = (f"{one.key} {one.name}" for one in self.all_volumes() if not one.is_cdrom)
-        return (*volumes, *(f"{one.key} {one.path}" for one in self.paths()))
+        """The key and name of each volume and path that can have the guest's data, like `mp0 /tank/films`."""
+        volumes = (f"{volume.key} {volume.name}" for volume in self.all_volumes() if not volume.is_cdrom)
+        return (*volumes, *(f"{path.key} {path.path}" for path in self.paths()))
 
     @property
     def addresses(self) -> frozenset[str]:
-        """The MAC addresses and the static IP addresses of its network cards, in lower case."""
-        cards = (value for key, value in self.settings.items() if re.fullmatch(r"(net|ipconfig)\d+", key))
+        """The MAC addresses and the static IP addresses of the guest's NICs, in lower case."""
+        nics = (value for key, value in self.settings.items() if re.fullmatch(r"(net|ipconfig)\d+", key))
         pattern = r"=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)|\bip6?=([0-9a-f.:]+)/"
-        return frozenset(mac or ip for card in cards for mac, ip in re.findall(pattern, card.lower()))
+        return frozenset(mac or ip for nic in nics for mac, ip in re.findall(pattern, nic.lower()))
 
     @property
     def marks(self) -> tuple[set[str], ...]:
-        """What tells it from other guests with its ID, the strongest first: UUID, creation, cards, name."""
+        """The values that tell the guest from others with its ID, each as a set that is empty if it is
+        unknown.
+
+        The strongest comes first: UUID, creation time, MAC addresses, name.
+        """
         values = (
             self.options("smbios1").get("uuid", "").lower(),
             self.options("meta").get("ctime", ""),
-            " ".join(one for one in self.addresses if re.fullmatch(r"(..:){5}..", one)),
+            " ".join(address for address in self.addresses if re.fullmatch(r"(..:){5}..", address)),
             self.settings.get("name") or self.settings.get("hostname", ""),
         )
-        return tuple(set(one.split()) for one in values)
+        return tuple(set(value.split()) for value in values)
 
     @property
     def identity(self) -> str:
-        """Its strongest mark."""
+        """The first that the guest has of its UUID, creation time, MAC addresses and name.
+
+        Empty if it has none.
+        """
         return " ".join(sorted(next(filter(None, self.marks), ())))
 
     @property
     def uid(self) -> str:
-        """The random identifier that Proxmox VE 9.3 adds at the first write. Empty: it has none.
+        """The random identifier that Proxmox VE 9.3 adds at the first write. Empty if the guest has none.
 
         It is no part of `identity`, because it appears later, and an older node drops it again.
         """
@@ -200,10 +230,14 @@ class GuestConfig:
         return uid if re.fullmatch(r"[a-z2-7]{20}", uid) else ""
 
     def has_other_uid(self, other: "GuestConfig") -> bool:
+        """Whether both configurations have a uid, and the two differ."""
         return bool(self.uid and other.uid) and self.uid != other.uid
 
     def is_of(self, other: "GuestConfig") -> bool | None:
-        """Whether both are of one guest, by the uid or the strongest mark that both have. None: unknown."""
+        """Whether both configurations are of the same guest, or None if that is unknown.
+
+        An equal uid decides, or else the strongest of `marks` that both have.
+        """
         if self.uid and self.uid == other.uid:
             return True
         uuids, creation, *weaker = zip(self.marks, other.marks, strict=True)
@@ -212,6 +246,7 @@ class GuestConfig:
         return next((bool(own & theirs) for own, theirs in marks if own and theirs), None)
 
     def _volumes(self, keys: Iterable[str]) -> Iterator[Volume]:
+        """Yield the parsed volume of each of these configuration keys."""
         for key in keys:
             options = self.options(key, "volume")
             size = _SIZE.fullmatch(options.get("size", ""))
@@ -227,28 +262,35 @@ class GuestConfig:
 
     @property
     def memory(self) -> int:
-        """In bytes. Raises `ValueError`."""
+        """The configured memory in bytes, by default 512 MiB. Raises `ValueError`."""
         return int(self.options("memory", "current").get("current", _DEFAULT_MIB)) << 20
 
     @cached_property
     def snippets(self) -> frozenset[str]:
+        """The volume IDs of the guest's hook script and custom cloud-init files."""
         return frozenset({self.settings.get("hookscript", ""), *self.options("cicustom").values()}) - {""}
 
     def needs(self, memory: int) -> Needs:
-        cards = [self.options(key) for key in self.settings if re.fullmatch(r"net\d+", key)]
+        """Return what a node must have to run the guest with `memory` bytes: CPU type, bridges, storages and
+        files.
+        """
+        nics = [self.options(key) for key in self.settings if re.fullmatch(r"net\d+", key)]
         return Needs(
             memory=memory,
             cpu_type=self.options("cpu", "cputype").get("cputype", ""),
-            bridges=frozenset(card["bridge"] for card in cards if "bridge" in card)
+            bridges=frozenset(nic["bridge"] for nic in nics if "bridge" in nic)
             | {value for key, value in self.raw if re.fullmatch(r"lxc\.net\.\d+\.link", key)},
             storages=frozenset(volume.storage for volume in self.volumes()) - {""},
             hook_script=self.settings.get("hookscript", ""),
             snippets=self.snippets,
-            paths=frozenset(one.path for one in self.paths() if not one.is_mapped),
-            optional_paths=frozenset(one.path for one in self.paths() if one.optional),
+            paths=frozenset(path.path for path in self.paths() if not path.is_mapped),
+            optional_paths=frozenset(path.path for path in self.paths() if path.optional),
         )
 
     def options(self, key: str, default_name: str = "") -> Mapping[str, str]:
-        """The parts of a value like `host,flags=+aes`, in which one name can be left out."""
+        """Split the value of `key`, like `host,flags=+aes`, into its options.
+
+        A part without a name gets `default_name`.
+        """
         parts = filter(None, self.settings.get(key, "").split(","))
         return dict(part.partition("=")[::2] if "=" in part else (default_name, part) for part in parts)

@@ -1,4 +1,7 @@
-"""Reads what the cluster has of a dead node's guests: configurations, disks and replicas."""
+"""Reads guest configurations, storages, volumes and replicas over SSH, also those of a dead node's guests.
+
+Every function that runs a command raises `ClusterFailed` if it fails.
+"""
 
 import json
 import re
@@ -19,13 +22,14 @@ from provd.proxmox.ssh.shell import shell
 from provd.system.ssh import Completed
 
 Run = Callable[[str], Awaitable[Completed]]
+"""Runs a shell command on a node."""
 
 CONTENT = files(__package__).joinpath("content.sh").read_text()
 PLACEHOLDER = files(__package__).joinpath("placeholder.sh").read_text()
 
-# The guests of one node, and those with the other IDs wherever they are. Their notes can be long.
-# A migration moves a file at any moment, so a reading counts only if the list is the same afterwards.
-# During a restore by provd, the configuration that has stepped aside counts.
+# Prints the guests of one node, and those with the other IDs wherever they are, without their notes, which
+# can be long. A migration moves a file at any moment, so a reading counts only if the list is the same
+# afterwards. During a restore by provd, the configuration in the `.restoring` file counts.
 _GUESTS = r"""
 cd "${PROVD_ROOT:-}/etc/pve/nodes" || exit
 node="$1"
@@ -74,13 +78,18 @@ _DIRECTORY = files(__package__).joinpath("directory.sh").read_text()
 
 @frozen(kw_only=True)
 class StoredGuest:
+    """A guest as its configuration file in /etc/pve describes it."""
+
     vmid: int
     kind: str
     node: str
     config: GuestConfig
     checksum: str
     is_set_aside: bool = False
-    """A restore by provd runs or was interrupted. `config` is the one from before, with a lock."""
+    """Whether a restore by provd runs or was interrupted.
+
+    `config` is then the one from before, with a lock.
+    """
 
     @property
     def name(self) -> str:
@@ -88,41 +97,61 @@ class StoredGuest:
 
     @property
     def machine(self) -> str:
+        """The configured QEMU machine type, like `q35`. Empty if none is set."""
         return one_line(self.config.settings.get("machine", ""))
 
     @property
     def directory(self) -> str:
-        """Of its configuration, below that of its node."""
+        """The directory of its configuration file below that of its node: `lxc` or `qemu-server`."""
         return "lxc" if self.kind == "lxc" else "qemu-server"
 
     def file_on(self, node: str) -> str:
+        """Return the path that the guest's configuration file has when the guest is on `node`."""
         return f"/etc/pve/nodes/{node}/{self.directory}/{self.vmid}.conf"
 
     @property
     def program(self) -> str:
+        """The command that manages the guest: `pct` or `qm`."""
         return program_of(self.kind)
 
     @property
     def disks(self) -> Sequence[Volume]:
-        """Without CDs and unused disks. Proxmox VE creates a cloud-init disk again."""
-        return [one for one in self.config.volumes() if not one.key.startswith("unused") and not one.is_cdrom]
+        """The guest's volumes without CD drives and unused disks.
+
+        A cloud-init disk counts as a CD drive, and Proxmox VE creates it again.
+        """
+        return [
+            volume
+            for volume in self.config.volumes()
+            if not volume.key.startswith("unused") and not volume.is_cdrom
+        ]
 
     def has_system_in(self, keys: Collection[str]) -> bool:
-        """Whether a copy of these volumes is of any use. Firmware settings alone are not."""
+        """Whether the volumes with these keys are worth restoring: a container's rootfs, or any disk of a VM.
+        Firmware settings alone are not.
+        """
         if self.kind == "lxc":
             return "rootfs" in keys
-        return any(one.key in keys for one in self.disks if not one.key.startswith(("efidisk", "tpmstate")))
+        return any(
+            disk.key in keys for disk in self.disks if not disk.key.startswith(("efidisk", "tpmstate"))
+        )
 
 
 @frozen(kw_only=True)
 class StorageDefinition(StorageSettings):
+    """A row of `/storage` as read over SSH, or an entry of a saved storage.cfg."""
+
     sparse: int = 0
     namespace: str = ""
     encryption_key: str = ""
-    """Its fingerprint."""
+    """The fingerprint of the key."""
 
     @property
     def is_shared(self) -> bool:
+        """Whether the storage has the flag `shared`, which does not count for a ZFS pool.
+
+        Unlike `Storage.shared`, this is never inferred from the type.
+        """
         return bool(self.shared) and self.type != "zfspool"
 
     @property
@@ -131,10 +160,14 @@ class StorageDefinition(StorageSettings):
 
     @property
     def is_only_marked(self) -> bool:
-        """Whether `shared` is the word of an operator, and does not follow from the type."""
+        """Whether it is a directory or a volume group, for which `shared` is only the operator's claim.
+
+        For other storages it follows from the type.
+        """
         return self.is_directory or bool(self.vgname)
 
     def is_on(self, node: str) -> bool:
+        """Whether the storage is configured for this node, or for all nodes."""
         return not self.nodes or node.lower() in self.nodes.lower().split(",")
 
     def dataset_of(self, volume: str) -> str:
@@ -150,7 +183,9 @@ class Directory:
 
 
 async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequence[StoredGuest]:
-    """All functions raise `ClusterFailed`."""
+    """Return the guests of `node`, and those with the IDs in `others` on any node, sorted by ID. Raises
+    `ClusterFailed`.
+    """
     output = await output_of(run, shell(PLACEHOLDER + _GUESTS, node, *map(str, others)))
     found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf(\.restoring)? (\d+ \d+) (.*)$", output)
     guests = [
@@ -167,10 +202,11 @@ async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequ
         for owner, directory, vmid, aside, checksum, text in found
         if not aside or not any(other[2:4] == (vmid, "") for other in found)
     ]
-    return sorted(guests, key=lambda one: one.vmid)
+    return sorted(guests, key=lambda guest: guest.vmid)
 
 
 async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
+    """Return the cluster's storage definitions by their IDs. Raises `ClusterFailed`."""
     try:
         data = json.loads(await output_of(run, shell(_STORAGES)), object_hook=with_underscores)
     except ValueError as exc:
@@ -179,36 +215,47 @@ async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
 
 
 async def read_volumes(run: Run, storage: str) -> frozenset[str]:
-    """Of the node on which it runs. A linked clone also counts under its own name."""
+    """Return the IDs of the volumes, except backups, that a storage has on the node behind `run`.
+
+    A linked clone also counts under its own name.
+    """
     listed = re.findall(r'"volid":"(.*)', await output_of(run, shell(CONTENT + _VOLUMES, storage)))
-    return frozenset(listed) | {re.sub(r":.*/(?=(vm|subvol)-)", ":", one) for one in listed}
+    return frozenset(listed) | {re.sub(r":.*/(?=(vm|subvol)-)", ":", volume) for volume in listed}
 
 
 async def read_directory(run: Run, path: str) -> Directory:
-    said = await output_of(run, shell(_DIRECTORY, path))
-    return Directory(is_shared(said.partition("\n")[0].removeprefix("type ")), said.endswith("\nempty\n"))
+    """Check whether a directory on the node is on a shared file system, and whether it is empty."""
+    output = await output_of(run, shell(_DIRECTORY, path))
+    return Directory(is_shared(output.partition("\n")[0].removeprefix("type ")), output.endswith("\nempty\n"))
 
 
 async def read_mounts(run: Run) -> Sequence[tuple[str, str]]:
     """Return the source and the target of each mount, with findmnt's escapes. It accesses no mount."""
-    said = await output_of(run, shell("findmnt --raw --noheadings --nofsroot --output TARGET,SOURCE"))
-    return [(source, target) for target, _, source in (line.partition(" ") for line in said.splitlines())]
+    output = await output_of(run, shell("findmnt --raw --noheadings --nofsroot --output TARGET,SOURCE"))
+    return [(source, target) for target, _, source in (line.partition(" ") for line in output.splitlines())]
 
 
 def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
-    """Each path on the node with its name for people. A container would start on a share that is missing."""
+    """Yield each path that a node must have for the guest, with its name for messages.
+
+    These are its bridges, bind mounts and devices. A container would start on a share that is missing.
+    """
     needs = guest.config.needs(0)
     yield from ((f"/sys/class/net/{name}", f"the bridge {name}") for name in sorted(needs.bridges))
-    mounts = {one.name for one in guest.disks if one.name.startswith("/")}
+    mounts = {disk.name for disk in guest.disks if disk.name.startswith("/")}
     yield from ((path, path) for path in sorted(mounts | needs.paths - needs.optional_paths))
 
 
 def absent_command(paths: Iterable[str]) -> str:
-    """Print those that are missing or not mounted. If the command fails, none counts as present."""
+    """Return a command that prints those of the paths that are missing or not mounted.
+
+    If it fails, none counts as present.
+    """
     return shell(_ABSENT, *paths)
 
 
 async def read_absent(run: Run, paths: Iterable[str]) -> Sequence[str]:
+    """Return those of the paths that are missing on the node, or whose file system is not mounted."""
     return (await output_of(run, absent_command(paths))).splitlines()
 
 
@@ -218,18 +265,19 @@ async def read_unmounted(run: Run, paths: Iterable[str]) -> Sequence[str]:
 
 
 async def is_running(run: Run, kind: str, vmid: int) -> bool:
-    """On the guest's node."""
+    """Whether the guest is running. `run` must run its commands on the guest's node."""
     return "status: running" in await output_of(run, guest_command(kind, "status", vmid))
 
 
 def guest_command(kind: str, verb: str, vmid: int) -> str:
+    """Return the command `qm VERB VMID`, or `pct VERB VMID` for a container."""
     return shell('"$@"', program_of(kind), verb, str(vmid))
 
 
 async def read_replicas(run: Run) -> Mapping[str, datetime]:
-    """When each volume last arrived on the node on which it runs, by the name of its dataset."""
+    """Return the time of the newest replication snapshot of each ZFS dataset on the node."""
     listed = re.findall(r"(.+)@__replicate_[0-9-]+_([0-9]{1,10})__", await output_of(run, shell(_REPLICAS)))
-    listed.sort(key=lambda one: int(one[1]))
+    listed.sort(key=lambda snapshot: int(snapshot[1]))
     return {volume: datetime.fromtimestamp(int(seconds), UTC) for volume, seconds in listed}
 
 
@@ -240,6 +288,7 @@ async def read_logical_sizes(run: Run) -> Mapping[str, int]:
 
 
 async def output_of(run: Run, command: str) -> str:
+    """Run a command and return its standard output. Raises `ClusterFailed` unless it exits with 0."""
     done = await run(command)
     if done.exit_status != 0:
         raise ClusterFailed(one_line(done.stderr.strip()) or f"exit status {done.exit_status}")

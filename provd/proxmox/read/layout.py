@@ -1,4 +1,4 @@
-"""Reads from a running member how it was installed.
+"""Reads from a running node how it was installed.
 
 Source of partition numbers, names and sizes: `partition_bootable_disk` and `create_lvm_volumes` of the
 Proxmox installer 9.2.
@@ -70,7 +70,11 @@ esac
 
 
 def parse_layout(values: Mapping[str, str], disks: Sequence[Disk]) -> Layout:
-    """`disks` are all disks of the machine, with those of the system marked."""
+    """Return the installer settings that reproduce a node's system, from the output of `READ_LAYOUT`.
+
+    `disks` are all disks of the machine, with those of the system marked. The result also names what the
+    installer cannot reproduce.
+    """
     system = [disk for disk in disks if disk.system]
     zone = re.sub(r"^(.*zoneinfo/)?(Etc/(?=UTC))?", "", values.get("ZONE", ""))
     filesystem = hardware_name(values.get("FILESYSTEM"))
@@ -83,10 +87,10 @@ def parse_layout(values: Mapping[str, str], disks: Sequence[Disk]) -> Layout:
         unhealthy=_unhealthy(values.get("POOL", ""), system),
     )
     if zone and layout.timezone is None:
-        layout = _differs(layout, f"The installer does not know the time zone {hardware_name(zone)}.")
+        layout = _with_difference(layout, f"The installer does not know the time zone {hardware_name(zone)}.")
     if layout.filesystem is None:
         return evolve(layout, obstacle=f"its root file system is {filesystem or 'unknown'}")
-    partitions = [one for disk in system for one in _partitions(values.get("PARTITIONS", ""), disk)]
+    partitions = [part for disk in system for part in _partitions(values.get("PARTITIONS", ""), disk)]
     ends = [end for _, number, _, end in partitions if number == SYSTEM_PARTITION]
     has_room = bool(ends) and all(disk.size > max(ends) + GIB for disk in system)
     read = {"zfs": _with_zfs, "btrfs": _with_btrfs}.get(filesystem, _with_lvm)
@@ -100,7 +104,9 @@ def parse_layout(values: Mapping[str, str], disks: Sequence[Disk]) -> Layout:
 
 
 def pool_disks(status: str, disks: Sequence[Disk]) -> set[str] | None:
-    """The devices of the disks in the output of `zpool status`. None: provd cannot tell them all."""
+    """Return the devices of the disks in the output of `zpool status`, or None if provd cannot identify them
+    all.
+    """
     rows = _pool_rows(status, disks)
     if not rows or any(disk is None and state != "UNAVAIL" for disk, state, _ in rows):
         return None
@@ -108,7 +114,10 @@ def pool_disks(status: str, disks: Sequence[Disk]) -> set[str] | None:
 
 
 def _unhealthy(status: str, system: Sequence[Disk]) -> tuple[str, ...]:
-    """A device that provd cannot tell may be any of the disks, unless it is missing."""
+    """Return the devices of the system disks for which `zpool status` shows a bad state or errors.
+
+    A bad device that provd cannot identify may be any of the disks, unless it is missing.
+    """
     bad: set[Disk] = set()
     for disk, state, errors in _pool_rows(status, system):
         if state not in ("ONLINE", "AVAIL", "INUSE") or set(errors.split()) - {"0"}:
@@ -117,9 +126,13 @@ def _unhealthy(status: str, system: Sequence[Disk]) -> tuple[str, ...]:
 
 
 def _pool_rows(status: str, disks: Sequence[Disk]) -> list[tuple[Disk | None, str, str]]:
-    """For each device its disk, its state and its counts of errors. A lost device has a GUID for a name."""
+    """Return the disk, the state and the error counts of each device in the output of `zpool status`.
+
+    The disk is None if it is not among `disks`. A lost device has a GUID for a name.
+    """
 
     def find(path: str) -> Disk | None:
+        """Return the disk that has this device path or this partition, or None."""
         is_link = path.startswith(BY_ID)
         name = re.sub(
             r"-part\d+$" if is_link else r"(?<=\d)p\d+$|(?<=d[a-z])\d+$|(?<=d[a-z]{2})\d+$", "", path
@@ -133,20 +146,23 @@ def _pool_rows(status: str, disks: Sequence[Disk]) -> list[tuple[Disk | None, st
 
 
 def _partitions(text: str, disk: Disk) -> Iterator[tuple[str, int, int, int]]:
-    """Device and number of each, and its size and end in bytes."""
+    """Yield the device, the number, and the size and end in bytes of each partition of `disk`."""
     name = re.escape(disk.device.removeprefix("/dev/")) + ("p" if disk.device[-1].isdigit() else "")
     for device, number, start, size in re.findall(rf"\b({name}(\d{{1,3}})) (\d{{1,15}}) (\d{{1,15}});", text):
         yield f"/dev/{device}", int(number), int(size) * 512, (int(start) + int(size)) * 512
 
 
 def _with_lvm(layout: Layout, values: Mapping[str, str], hdsize: float | None) -> Layout:
+    """Add the installer's LVM sizes to the layout, or an obstacle if the system is on several disks."""
     if len(layout.disks) > 1:
         return evolve(layout, obstacle=f"its {layout.filesystem} is spread over {len(layout.disks)} disks")
     rows = re.findall(r"(\S+) +(\d{1,18}) *(\d{0,18}) *;", values.get("VOLUMES", ""))
     # A thin pool has a spare copy of its metadata, and the installer keeps 4 MiB for rounding.
     sizes = {name: int(size) + (2 * int(meta) + (4 << 20) if meta else 0) for name, size, meta in rows}
     if "root" not in sizes:
-        return _differs(layout, "provd found no volume pve/root. The new system gets the default volumes.")
+        return _with_difference(
+            layout, "provd found no volume pve/root. The new system gets the default volumes."
+        )
     root, swap, data = (sizes.get(name, 0) / GIB for name in ("root", "swap", "data"))
     wanted = {"hdsize": hdsize, "maxroot": root, "swapsize": swap, "maxvz": data, "minfree": 0}
     options, layout = _options(LvmOptions, wanted, layout)
@@ -154,6 +170,7 @@ def _with_lvm(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
 
 
 def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -> Layout:
+    """Add the root pool's RAID level and ZFS options to the layout, or an obstacle such as encryption."""
     status, count = values.get("POOL", ""), len(layout.disks)
     # zpool-status(8) indents each top-level vdev by two spaces.
     vdevs = [re.sub(r"-\d+$|^/.*", "", name) for name in re.findall(r";\t  (\S+)", status)]
@@ -163,7 +180,7 @@ def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
     devices = len(re.findall(r";\t +/dev/", status))
     if not vdevs and count in (1, 2):
         raid = "raid0" if count == 1 else "raid1"
-        layout = _differs(layout, f"provd could not read the layout of the pool, and assumes {raid}.")
+        layout = _with_difference(layout, f"provd could not read the layout of the pool, and assumes {raid}.")
         layout = evolve(layout, is_raid_assumed=True)
     elif (
         re.search(r";\t(logs|cache|spares|special|dedup)\b", status)
@@ -172,23 +189,26 @@ def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
     ):
         raid = None
     properties = re.findall(r"(\w+)\t([^;]*);", values.get("PROPERTIES", ""))
-    found = dict(properties)
+    by_name = dict(properties)
     if any(name == "encryption" and value != "off" for name, value in properties):
         return evolve(layout, obstacle="its root pool is encrypted", is_encrypted=True)
-    if "encryption" not in found:
-        layout = _differs(layout, "provd could not read whether the pool is encrypted. The new one is not.")
+    if "encryption" not in by_name:
+        layout = _with_difference(
+            layout, "provd could not read whether the pool is encrypted. The new one is not."
+        )
     wanted = {
         "hdsize": hdsize,
         "ashift": _number(values.get("ASHIFT", "").rstrip(";")),
-        "compress": found.get("compression"),
-        "checksum": found.get("checksum"),
-        "copies": _number(found.get("copies", "")),
+        "compress": by_name.get("compression"),
+        "checksum": by_name.get("checksum"),
+        "copies": _number(by_name.get("copies", "")),
     }
     options, layout = _options(ZfsOptions, wanted, layout)
     return _with_raid(evolve(layout, zfs=options), raid)
 
 
 def _with_btrfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -> Layout:
+    """Add the RAID level and the options of a btrfs root file system to the layout."""
     profiles = re.findall(r"\b(single|dup|raid\w+);", values.get("PROFILES", ""))
     compress = re.search(r"\bcompress(?:-force)?=(\w+)", values.get("OPTIONS", ""))
     options, layout = _options(BtrfsOptions, {"hdsize": hdsize, "compress": compress and compress[1]}, layout)
@@ -197,6 +217,7 @@ def _with_btrfs(layout: Layout, values: Mapping[str, str], hdsize: float | None)
 
 
 def _with_raid(layout: Layout, raid: str | None) -> Layout:
+    """Set the layout's RAID level, or an obstacle if the installer does not offer it for these disks."""
     fewest = RAIDS[layout.filesystem or ""].get(raid or "")
     if fewest is None or len(layout.disks) < fewest:
         obstacle = f"its {layout.filesystem} lacks a disk, or has a RAID that the installer does not offer"
@@ -205,26 +226,34 @@ def _with_raid(layout: Layout, raid: str | None) -> Layout:
 
 
 def _options(kind: type[T], wanted: Mapping[str, object], layout: Layout) -> tuple[T, Layout]:
-    """The options that the installer accepts. The layout names the others."""
+    """Build `kind` from those of the wanted options that the installer accepts.
+
+    Also returns the layout, with a difference noted for each of the others.
+    """
     accepted: dict[str, object] = {}
     for key, value in wanted.items():
         try:
             parse(kind, {**accepted, key: value}, PARSER)
             accepted[key] = value
         except InputErrors:
-            layout = _differs(layout, f"The installer does not offer {key} {hardware_name(str(value))}.")
+            layout = _with_difference(
+                layout, f"The installer does not offer {key} {hardware_name(str(value))}."
+            )
     return parse(kind, accepted, PARSER), layout
 
 
-def _differs(layout: Layout, sentence: str) -> Layout:
+def _with_difference(layout: Layout, sentence: str) -> Layout:
+    """Return the layout with one more note on how a new installation would differ."""
     return evolve(layout, differences=(*layout.differences, sentence))
 
 
 def _number(text: str) -> int | None:
+    """Return the number in `text` if it is from 1 to 99, or else None."""
     return int(text) if re.fullmatch("[1-9][0-9]?", text) else None
 
 
 def _valid(parse_text: Callable[[str], str], text: str) -> str | None:
+    """Return the result of `parse_text`, or None if it rejects the text."""
     with suppress(Invalid):
         return parse_text(text)
     return None

@@ -1,4 +1,4 @@
-"""What the running system of a cluster member reports about its machine."""
+"""Reads the hardware, the disk contents and the installation layout of a running node."""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -23,10 +23,10 @@ from provd.system.ssh import Completed
 
 OWN_DIRECTORIES = ("/boot", "/boot/efi", "[SWAP]")
 EFI_PARTITION = ("vfat", "", "")
-"""Not mounted on systems with ZFS."""
+"""The type, label and mount point of an EFI partition that is not mounted, as on systems with ZFS."""
 
-# One paragraph each for the firmware, every network card and every disk. A bond replaces the addresses of its
-# cards. A line with UNREAD names a program that has failed.
+# One paragraph each for the firmware, every NIC and every disk. A bond replaces the MAC addresses of its
+# NICs. A line with UNREAD names a program that has failed.
 _DESCRIBE = """\
 r="${PROVD_ROOT:-}"
 # field KEY TEXT: prints the lines of the text as one value, with semicolons between them.
@@ -81,12 +81,13 @@ done
 
 
 def describe_command() -> str:
+    """Return the command that prints a node's firmware IDs, installation layout, NICs and disks."""
     return shell(_DESCRIBE + READ_LAYOUT + _ZFS_LABEL + _DEVICES)
 
 
 @frozen
 class Machine:
-    """What a running member reports. The names are untrusted text."""
+    """What a running node reports. The names are untrusted text."""
 
     identity: Identity
     contents: Mapping[str, Sequence[Content]]
@@ -99,7 +100,10 @@ class Machine:
 
 
 def parse_machine(done: Completed) -> Machine:
-    """A description that has ended early lacks disks."""
+    """Parse the result of `describe_command`.
+
+    If it failed, disks can be missing, so only the identity is kept.
+    """
     machine = parse_description(done.stdout)
     if done.exit_status != 0:
         return Machine(machine.identity, {}, unread=f"its description ended with status {done.exit_status}")
@@ -107,7 +111,7 @@ def parse_machine(done: Completed) -> Machine:
 
 
 def parse_description(output: str) -> Machine:
-    """The machine of a member that ran `describe_command`."""
+    """Parse the output of `describe_command` into the node's identity, disk contents and layout."""
     firmware, *devices = (
         dict(line.partition("=")[::2] for line in paragraph.splitlines())
         for paragraph in output.split("\n\n")
@@ -140,26 +144,38 @@ def parse_description(output: str) -> Machine:
         for device in devices
         if "CONTENT" in device and (name := hardware_name(device.get("DEVNAME")))
     }
-    marked = [evolve(one, system=RUNNING_SYSTEM in contents.get(one.device, ())) for one in identity.disks]
+    marked = [evolve(disk, system=RUNNING_SYSTEM in contents.get(disk.device, ())) for disk in identity.disks]
     layout = parse_layout(firmware, marked) if any(disk.system for disk in marked) else None
     return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0, layout)
 
 
 def _failed_programs(firmware: Mapping[str, str], devices: Sequence[Mapping[str, str]]) -> list[str]:
-    """A card reader without a card holds nothing. A system without physical volumes needs no pvs."""
-    failed = {one["UNREAD"] for one in (firmware, *devices) if "UNREAD" in one and one.get("SECTORS") != "0"}
-    if "VOLUME_GROUPS" not in firmware and any('"LVM2_member"' in one.get("CONTENT", "") for one in devices):
+    """Return the names of the programs that failed or are missing, so that the disk contents are unknown.
+
+    A card reader without a card holds nothing. A system without physical volumes needs no pvs.
+    """
+    failed = {
+        part["UNREAD"] for part in (firmware, *devices) if "UNREAD" in part and part.get("SECTORS") != "0"
+    }
+    if "VOLUME_GROUPS" not in firmware and any(
+        '"LVM2_member"' in device.get("CONTENT", "") for device in devices
+    ):
         failed.add("pvs")
-    return sorted(f"`{hardware_name(one)}`" for one in failed)
+    return sorted(f"`{hardware_name(program)}`" for program in failed)
 
 
 def _volume_groups(text: str) -> Mapping[str, str]:
-    """By the name that lsblk has for the physical volume, also in /dev/mapper. A spare one has no group."""
+    """Return the volume group of each physical volume, from the output of pvs.
+
+    The keys are the names that lsblk uses, also for devices in /dev/mapper. A spare volume has an empty
+    group.
+    """
     rows = (record.strip().partition(" ") for record in text.split(";"))
     return {path.rpartition("/")[2]: group.strip() for path, _, group in rows}
 
 
 def _disk(device: Mapping[str, str]) -> Disk:
+    """Build a `Disk` from its paragraph in the output of `describe_command`."""
     sectors = device.get("SECTORS", "")
     size = int(sectors) * 512 if re.fullmatch("[0-9]{1,15}", sectors) else 0
     labels = tuple(map(PoolMember.parse, device.get("ROOT_POOL", "").split()))
@@ -171,16 +187,22 @@ def _disk(device: Mapping[str, str]) -> Disk:
 def _contents(
     text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
 ) -> Sequence[Content]:
-    """What is on a disk, from the output of lsblk(8)."""
+    """Return what is on a disk, from the output of lsblk(8), without duplicates and empty entries."""
     found = (
-        Content(*map(hardware_name, astuple(one))) for one in _file_systems(text, groups, root_pool, members)
+        Content(*map(hardware_name, astuple(entry)))
+        for entry in _file_systems(text, groups, root_pool, members)
     )
-    return tuple(dict.fromkeys(one for one in found if one != NOTHING))
+    return tuple(dict.fromkeys(entry for entry in found if entry != NOTHING))
 
 
 def _file_systems(
     text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
 ) -> Iterator[Content]:
+    """Yield the content of each device in the output of lsblk, except the boot and swap partitions.
+
+    The root file system, the btrfs devices in `members` and the parts of `root_pool` count as
+    `RUNNING_SYSTEM`.
+    """
     pattern = r'NAME="(.*?)" FSTYPE="(.*?)" LABEL="(.*?)" MOUNTPOINT="(.*?)"'
     for name, kind, label, mounted in re.findall(pattern, text):
         if (
@@ -198,6 +220,10 @@ def _file_systems(
 
 
 def _links(devices: Iterable[Mapping[str, str]]) -> Iterator[Link]:
+    """Yield the name and MAC address of each NIC among the paragraphs.
+
+    Those without a valid MAC are skipped.
+    """
     for device in devices:
         with suppress(Invalid):
             yield Link(hardware_name(device.get("INTERFACE", "")), Mac.parse(device.get("MAC", "")))

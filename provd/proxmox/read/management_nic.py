@@ -1,4 +1,4 @@
-"""Finds the network card through which a member is reached, from its network configuration in the API."""
+"""Finds the NIC through which a node is reached, from its network configuration in the API."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
@@ -15,17 +15,21 @@ _BELOW = ("bond-primary", "bridge_ports", "slaves", "vlan-raw-device", "ovs_brid
 
 
 async def read_interfaces(member: ApiClient, node: str) -> Sequence[Interface]:
-    """Raises `ClusterFailed`."""
+    """Return the rows of a node's network configuration from the API. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/network"
     return rows(await member.get(path), f"{member.name}{path}")
 
 
 def management_card(interfaces: Sequence[Interface], cards: Sequence[Link], address: str) -> Link | None:
-    """The card below the gateway, else below `address`. Of a bond, the first one. None: it is unclear."""
+    """Return the physical NIC through which the node is reached, or None if that is unclear.
+
+    It is the only NIC, or else the one below the interface with the IPv4 gateway, with `address`, or with the
+    IPv6 gateway. Of a bond, it is the first one.
+    """
     if len(cards) == 1:
         return cards[0]
     by_name = {str(row.get("iface")): row for row in interfaces}
-    own = {card.name: card for card in cards}
+    own = {nic.name: nic for nic in cards}
     for name, row in by_name.items():
         for other in row.get("altnames") or ():
             if name in own or other in own:
@@ -37,11 +41,15 @@ def management_card(interfaces: Sequence[Interface], cards: Sequence[Link], addr
 
 
 def _below(name: str, by_name: Mapping[str, Interface], seen: set[str]) -> Iterator[str]:
+    """Yield this interface and, depth first, all on which it is built.
+
+    It skips those in `seen`, and adds to it.
+    """
     if name in seen:
         return
     seen.add(name)
     yield name
     row = by_name.get(name, {})
-    parents = [one for key in _BELOW for one in str(row.get(key, "")).split()]
+    parents = [parent for key in _BELOW for parent in str(row.get(key, "")).split()]
     for parent in (*parents, name.rpartition(".")[0]):
         yield from _below(parent, by_name, seen)

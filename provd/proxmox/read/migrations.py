@@ -92,13 +92,16 @@ class ResourceRow:
     plugintype: str = ""
     shared: bool = False
     maxdisk: int = 0
-    """In bytes, like the next one. 0: the storage is not available."""
+    """The size in bytes, like `disk`. 0 if the storage is not available."""
     disk: int = 0
 
 
 @frozen(kw_only=True)
 class PathRow:
-    """A row of `/storage`."""
+    """The keys of a row of `/storage` that locate snippets.
+
+    Invalid values of other keys do not matter here.
+    """
 
     storage: str
     path: str = ""
@@ -106,12 +109,15 @@ class PathRow:
 
     @property
     def snippets(self) -> str:
+        """The directory in which the storage keeps its snippets."""
         own = re.search(r"snippets=/?([^,]+)", self.content_dirs)
         return f"{self.path}/{own[1] if own else 'snippets'}"
 
 
 @frozen(kw_only=True)
 class DiskRow:
+    """A local disk in the migration preconditions of a virtual machine."""
+
     volid: str
     cdrom: bool = False
     is_cloudinit: bool = False
@@ -127,25 +133,30 @@ class Preconditions:
     running: bool
     allowed_nodes: tuple[str, ...]
     local_resources: tuple[str, ...]
-    """Including the mapped ones."""
+    """The node's devices that the guest uses, including the mapped ones."""
     local_disks: tuple[DiskRow, ...]
 
 
 class Answers:
-    """The output of `migrations_command`."""
+    """The output of a command like `migrations_command`, in which each line is a name and its reply.
+
+    The name is an API path or a guest's configuration file. `asked` names the source in error messages.
+    """
 
     def __init__(self, output: str, asked: str) -> None:
         self._lines = dict(line.partition(" ")[::2] for line in output.split("\n"))
         self.asked = asked
 
     def text(self, name: str) -> str:
+        """Return the reply for an API path or a file name, or an empty string if there is none."""
         return self._lines.get(name, "").strip(" ")
 
     def is_unsupported(self, path: str) -> bool:
+        """Whether the node replied that its release does not have this API path."""
         return _NO_SUCH_PATH in self.text(path)
 
     def table(self, shape: type[T], path: str) -> list[T]:
-        """Raises `ClusterFailed`."""
+        """Parse the JSON reply for `path` as a list of `shape`. Raises `ClusterFailed`."""
         try:
             data = json.loads(self.text(path), object_hook=with_underscores)
         except ValueError as exc:
@@ -159,43 +170,57 @@ async def query_cluster(run: Run, paths: Iterable[str]) -> Answers:
 
 
 async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
-    """All that is needed to place these guests of `node`. Raises `ClusterFailed` and `SshFailed`."""
+    """Read over SSH how these guests of `node` can migrate, and what the nodes that are not offline offer.
+
+    Raises `ClusterFailed` and `SshFailed`.
+    """
     async with open_node(node) as session:
         answers = Answers(await output_of(session.run, migrations_command(node, guests)), node)
     found = parse_migrations(answers, guests)
-    snippets = snippet_paths(answers, (name for one in found.each for name in one.needs.snippets))
+    snippets = snippet_paths(answers, (name for move in found.each for name in move.needs.snippets))
     resources = answers.table(ResourceRow, _RESOURCES)
     nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
-    paths = {path for one in found.each for path in one.needs.paths}
+    paths = {path for move in found.each for path in move.needs.paths}
     capacities = await read_capacities(open_node, nodes, snippets, paths)
-    each = [_without_unused_paths(one, capacities.get(node)) for one in found.each]
+    each = [_without_unused_paths(move, capacities.get(node)) for move in found.each]
     return evolve(found, each=each, capacities=capacities)
 
 
 def snippet_paths(answers: Answers, names: Iterable[str]) -> Mapping[str, str]:
+    """Return the file path of each snippet like `local:snippets/hook.sh`.
+
+    Those on unknown storages are left out.
+    """
     folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
     parts = {name: name.partition(":snippets/") for name in names}
     return {name: f"{folders[key]}/{file}" for name, (key, _, file) in parts.items() if key in folders}
 
 
-def _without_unused_paths(one: Migration, home: Capacity | str | None) -> Migration:
-    """A guest does not need an optional device that its own node lacks."""
-    unused = one.needs.optional_paths - home.paths if isinstance(home, Capacity) else frozenset()
-    return evolve(one, needs=evolve(one.needs, paths=one.needs.paths - unused))
+def _without_unused_paths(move: Migration, home: Capacity | str | None) -> Migration:
+    """Drop from a guest's needs the optional paths that its own node lacks.
+
+    `home` is that node's capacity.
+    """
+    unused = move.needs.optional_paths - home.paths if isinstance(home, Capacity) else frozenset()
+    return evolve(move, needs=evolve(move.needs, paths=move.needs.paths - unused))
 
 
 def migrations_command(node: str, guests: Sequence[Guest], more: Iterable[str] = ()) -> str:
-    """The command that asks `node` how its guests can move, and for `more` paths of the API."""
+    """Return the command that asks `node` how its guests can move, and for `more` paths of the API."""
     each = [*map(_preconditions_path, guests), *more]
     return shell(_ASK, GET_ALL, node, _RESOURCES, _STORAGES, HA_STATUS, _REPLICATION, *_HA_RULES, *each)
 
 
 def _preconditions_path(guest: Guest) -> str:
+    """Return the API path that tells whether and where the guest can migrate."""
     return f"/nodes/{guest.node}/{guest.kind}/{guest.vmid}/migrate"
 
 
 def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
-    """Raises `ClusterFailed`."""
+    """Parse the output of `migrations_command`: how each guest can move, free storage space, and HA rules.
+
+    Raises `ClusterFailed`.
+    """
     resources = answers.table(ResourceRow, _RESOURCES)
     storages = [row for row in resources if row.type == "storage"]
     used = {row.vmid: max(row.mem, row.memhost) for row in resources}
@@ -206,7 +231,7 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
         services = affinities(answers.table(StatusRow, HA_STATUS), rules)
         each = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
         return Migrations(
-            each=[_with_refusals(one, answers, services.get(one.guest.vmid, Affinity())) for one in each],
+            each=[_with_refusals(move, answers, services.get(move.guest.vmid, Affinity())) for move in each],
             room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
             inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
             services=services,
@@ -218,6 +243,10 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
 def _migration(
     guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int, jobs: Sequence[ReplicationJob]
 ) -> Migration:
+    """Work out how one guest can migrate and what it needs on the target, or what prevents it.
+
+    `used` is the memory that it uses, in bytes.
+    """
     config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
     answer, nowhere = answers.text(_preconditions_path(guest)), Migration(guest=guest, nodes=frozenset())
     if not config.settings:
@@ -228,20 +257,23 @@ def _migration(
     if any(job.removing for job in own):
         return evolve(nowhere, obstacle="its replication job is being removed: wait for that")
     pools = {row.storage for row in storages if own and row.plugintype == "zfspool"}
-    replicated = {one.name for one in config.volumes() if one.replicate and one.storage in pools}
+    replicated = {volume.name for volume in config.volumes() if volume.replicate and volume.storage in pools}
     if guest.kind == "lxc":
-        found = _container(guest, config, storages, replicated)
+        move = _container(guest, config, storages, replicated)
     elif answer.startswith("{"):
-        found = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
+        move = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
     else:
         return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
-    kept = {job.target: _overwrites(job) for job in own if job.disabled}
-    needs = config.needs((used or config.memory) if found.runs else 0)
-    return evolve(found, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
+    kept = {job.target: _overwrite_reason(job) for job in own if job.disabled}
+    needs = config.needs((used or config.memory) if move.runs else 0)
+    return evolve(move, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
 
 
-def _overwrites(job: ReplicationJob) -> str:
-    """A migration runs the job to its target even if that is disabled."""
+def _overwrite_reason(job: ReplicationJob) -> str:
+    """Return the reason for refusing a migration to the target of a disabled replication job.
+
+    A migration runs the job to its target even if that is disabled.
+    """
     return (
         f"a migration would overwrite its copy on {job.target}, which is set aside "
         f"(`pvesr enable {job.id}` gives that copy up for good)"
@@ -251,54 +283,55 @@ def _overwrites(job: ReplicationJob) -> str:
 def _machine(
     guest: Guest, data: Any, storages: Sequence[ResourceRow], replicated: Collection[str], asked: str
 ) -> Migration:
-    """How a virtual machine can move, from its preconditions."""
-    said = parse(Preconditions, data, asked)
-    if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
-        guest = evolve(guest, status="running" if said.running else "stopped")
+    """Work out how a virtual machine can migrate, from its preconditions in `data`."""
+    reply = parse(Preconditions, data, asked)
+    if not reply.running or guest.status == "stopped":  # The status in the list is some seconds old.
+        guest = evolve(guest, status="running" if reply.running else "stopped")
     mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
-    devices = [name for name in said.local_resources if name not in mapped]
+    devices = [name for name in reply.local_resources if name not in mapped]
     fixed = [name for name in devices if name not in _ONLY_LIVE]
     not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
     obstacles, reasons = [], [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
-    if said.running and fixed:
+    if reply.running and fixed:
         obstacles.append(f"it uses {', '.join(fixed)} of {guest.node} while it runs")
-    for disk in said.local_disks:
+    for disk in reply.local_disks:
         if disk.cdrom and not disk.is_cloudinit:
             obstacles.append(f"{disk.volid} is in its CD drive: eject it")
         elif disk.referenced_in_snapshot and not disk.is_vmstate and disk.volid not in replicated:
             reasons.append(f"{disk.volid} has snapshots")
-    volumes = {disk.volid: disk.size for disk in said.local_disks if not disk.cdrom}
-    snapshots = {disk.volid for disk in said.local_disks if disk.referenced_in_snapshot}
+    volumes = {disk.volid: disk.size for disk in reply.local_disks if not disk.cdrom}
+    snapshots = {disk.volid for disk in reply.local_disks if disk.referenced_in_snapshot}
     return Migration(
         guest=guest,
-        nodes=frozenset(said.allowed_nodes),
+        nodes=frozenset(reply.allowed_nodes),
         copied=_by_storage(volumes, replicated),
-        shutdown=", ".join(reasons) if said.running else "",
+        shutdown=", ".join(reasons) if reply.running else "",
         obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
 
 
-def _with_refusals(one: Migration, answers: Answers, rules: Affinity) -> Migration:
-    answer = answers.text(_preconditions_path(one.guest))
+def _with_refusals(move: Migration, answers: Answers, rules: Affinity) -> Migration:
+    """Add the targets that Proxmox VE refuses to a migration, or its error if it could not check them."""
+    answer = answers.text(_preconditions_path(move.guest))
     if not answer.startswith("{"):
-        return one if one.obstacle or _NO_SUCH_PATH in answer else evolve(one, obstacle=one_line(answer))
+        return move if move.obstacle or _NO_SUCH_PATH in answer else evolve(move, obstacle=one_line(answer))
     refused = refused_targets(json.loads(answer), rules)
-    # Only the preconditions of a virtual machine have looked at its storages.
-    left_to_plan = {node for node, why in refused.items() if not why and one.guest.kind == "qemu"}
-    return evolve(one, nodes=one.nodes | left_to_plan, refused={**refused, **one.refused})
+    # Only the preconditions of a virtual machine include a check of its storages.
+    left_to_plan = {node for node, why in refused.items() if not why and move.guest.kind == "qemu"}
+    return evolve(move, nodes=move.nodes | left_to_plan, refused={**refused, **move.refused})
 
 
 def _container(
     guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow], replicated: Collection[str]
 ) -> Migration:
-    """How a container can move, from its configuration."""
+    """Work out how a container can migrate, from its configuration."""
     volumes, mounts = {}, {}
     nodes = {row.node for row in storages}
     for volume in config.volumes():
         if volume.storage:
-            rows_of_it = [row for row in storages if row.storage == volume.storage]
-            nodes &= {row.node for row in rows_of_it}
-            if not any(row.shared for row in rows_of_it):
+            per_node = [row for row in storages if row.storage == volume.storage]
+            nodes &= {row.node for row in per_node}
+            if not any(row.shared for row in per_node):
                 volumes[volume.name] = volume.size
         elif not volume.shared:
             mounts[volume.key] = f"it uses {volume.name} of {guest.node} as {volume.key}"
@@ -315,6 +348,7 @@ def _container(
 
 
 def _by_storage(volumes: Mapping[str, int], replicated: Collection[str]) -> Mapping[str, int]:
+    """Return the bytes that a migration copies per storage. Replicated volumes do not count."""
     sizes = Counter[str]()
     for volume, size in volumes.items():
         if volume not in replicated:
@@ -325,7 +359,7 @@ def _by_storage(volumes: Mapping[str, int], replicated: Collection[str]) -> Mapp
 def _fixed_volumes(
     guest: Guest, volumes: Iterable[str], snapshots: Collection[str], storages: Sequence[ResourceRow]
 ) -> Iterator[str]:
-    """Why local volumes cannot be copied."""
+    """Yield a reason for each local volume that a migration cannot copy."""
     copies_snapshots = {row.storage for row in storages if row.plugintype in _KEEPS_SNAPSHOTS}
     for volume in volumes:
         if volume.startswith("/"):

@@ -1,6 +1,6 @@
-"""Reads the network cards of a member through the API, which has no field for their addresses.
+"""Reads the NICs of a node through the API, which has no field for their MAC addresses.
 
-Proxmox VE 9 lists the alternative names of each card, and udev makes one of them from its address. Otherwise
+Proxmox VE 9 lists the alternative names of each NIC, and udev makes one of them from its address. Otherwise
 the system report has the output of `ip address`, but it takes 10 seconds or more (pve-manager 9.2).
 """
 
@@ -18,14 +18,20 @@ _IP_ADDRESS = re.compile(
     r"\s+link/ether ([0-9a-f:]{17})(?:.* permaddr ([0-9a-f:]{17}))?",
     re.MULTILINE,
 )
-"""Without the interfaces of guests. A card in a bond has its own address as `permaddr`."""
+"""Matches an interface in `ip address`, except those of guests.
+
+A NIC in a bond has its own MAC as `permaddr`.
+"""
 
 
 async def read_cards(member: ApiClient, node: str) -> tuple[Link, ...]:
-    """Empty unless the names have the addresses of all cards. Raises `ClusterFailed`."""
+    """Return a node's physical NICs, with the MAC addresses from their `enx…` names.
+
+    Returns none unless every NIC has such a name. Raises `ClusterFailed`.
+    """
     path = f"/nodes/{quote(node, safe='')}/network"
     data, asked = await member.get(path), f"{member.name}{path}"
-    cards = []
+    nics = []
     for row in rows(data, asked):
         if row.get("type") != "eth" or not row.get("exists"):
             continue
@@ -34,20 +40,24 @@ async def read_cards(member: ApiClient, node: str) -> tuple[Link, ...]:
         found = next(filter(None, map(_MAC_NAME.fullmatch, names)), None)
         if found is None:
             return ()
-        cards.append(Link(hardware_name(name), Mac(bytes.fromhex(found[1]).hex(":"))))
-    return tuple(cards)
+        nics.append(Link(hardware_name(name), Mac(bytes.fromhex(found[1]).hex(":"))))
+    return tuple(nics)
 
 
 async def read_cards_in_report(member: ApiClient, node: str) -> tuple[Link, ...]:
-    """At least one. Raises `ClusterFailed`."""
+    """Return a node's Ethernet interfaces from its system report.
+
+    Raises `ClusterFailed`, also if it lists none.
+    """
     path = f"/nodes/{quote(node, safe='')}/report"
     data, asked = await member.get(path), f"{member.name}{path}"
-    found = parse_ip_address(data) if isinstance(data, str) else ()
-    if not found:
+    nics = parse_ip_address(data) if isinstance(data, str) else ()
+    if not nics:
         raise unexpected(asked, "no network card")
-    return found
+    return nics
 
 
 def parse_ip_address(output: str) -> tuple[Link, ...]:
+    """Return the name and permanent MAC of each interface in `ip address`, except those of guests."""
     found = _IP_ADDRESS.findall(output)
     return tuple(Link(hardware_name(name), Mac(own or used)) for name, used, own in found)

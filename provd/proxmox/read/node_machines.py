@@ -1,4 +1,4 @@
-"""Learns which machines the members of the cluster are, so that none is erased under another name."""
+"""Learns which physical machine each node of the cluster is, so that none is erased under another name."""
 
 from collections.abc import Mapping
 from contextlib import suppress
@@ -23,7 +23,7 @@ from provd.store.cluster import departures, node_machines
 from provd.store.database import Db, Store, now
 
 READ_SECONDS = 30.0
-"""Time limit for reading all members."""
+"""Time limit for reading all nodes."""
 REFRESH_SECONDS = 5.0
 """How long a registration waits for the cluster."""
 PROBE_SECONDS = 5.0
@@ -35,13 +35,19 @@ AT_ONCE = 4
 
 @frozen(eq=False)
 class NodeMachines:
+    """Reads and stores the hardware identity of each node: its MAC addresses and serial numbers."""
+
     store: Store
     connection: ClusterConnection
     admin: ClusterAdmin
     _next_report: dict[str, float] = field(init=False, factory=dict)
 
     async def look_up(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
-        """Search the machine of `host` among the members. `survey` is as in `Lookup`."""
+        """Update the stored identities, and search them for the machine of `host`.
+
+        `survey` is a text if the cluster could not be read. With None, provd has no cluster, and the stored
+        nodes are marked as former ones.
+        """
         unread: Mapping[str, str] = {}
         if isinstance(survey, Survey) and survey.cluster is not None:
             unread = await self.learn(survey.cluster, password)
@@ -49,21 +55,27 @@ class NodeMachines:
             await self.store.write(node_machines.retire)
         current = self.store.read(node_machines.current)
         return Lookup(
-            namesake=next((one.machine for one in current if one.is_called(host.hostname)), Identity()),
+            namesake=next((node.machine for node in current if node.is_called(host.hostname)), Identity()),
             survey=survey,
             found=self.store.read(lambda db: node_machines.of_host(db, host)),
             unread={name: why for name, why in unread.items() if name.lower() != host.hostname.lower()},
         )
 
     async def refresh(self) -> None:
-        """Learn what the cluster tells within a short time. The checks report what is missing."""
+        """Update the stored identities as far as that works within a few seconds.
+
+        The checks report what is missing.
+        """
         with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
             await self.learn(await self.admin.cluster(None), quickly=True)
 
     async def learn(
         self, cluster: Cluster, password: Secret | None = None, *, quickly: bool = False
     ) -> Mapping[str, str]:
-        """Read new members, and the others once a day. Returns why the cards of some are still unknown."""
+        """Read and store the identities of new nodes, and those of the others once a day.
+
+        Returns the reason for each node whose NICs are still unknown. `quickly` skips the slow system report.
+        """
         if self.store.read(lambda db: set(_listed(db, cluster)) != set(node_machines.everyone(db))):
             await self.store.write(lambda db: node_machines.replace_all(db, _listed(db, cluster)))
         changing = {name.lower() for name in self.store.read(departures.changing)}
@@ -71,6 +83,7 @@ class NodeMachines:
         limit = trio.CapacityLimiter(AT_ONCE)
 
         async def read(member: NodeMachine) -> None:
+            """Read and store one node's identity, or record why that failed."""
             reasons[member.name] = f"no response within {READ_SECONDS:.0f} s"
             try:
                 async with limit:
@@ -81,63 +94,73 @@ class NodeMachines:
 
         with trio.move_on_after(READ_SECONDS):
             async with trio.open_nursery() as nursery:
-                for member in self.store.read(node_machines.current):
-                    node = cluster.node(member.name)
-                    if node is None or member.name.lower() in changing:
+                for stored in self.store.read(node_machines.current):
+                    node = cluster.node(stored.name)
+                    if node is None or stored.name.lower() in changing:
                         continue
                     if not node.online:
-                        reasons[member.name] = "it is offline"
-                    elif member.read_at is None or now() - member.read_at > READ_AGAIN:
-                        nursery.start_soon(read, member)
-        known = {one.name for one in self.store.read(node_machines.current) if one.machine.links}
+                        reasons[stored.name] = "it is offline"
+                    elif stored.read_at is None or now() - stored.read_at > READ_AGAIN:
+                        nursery.start_soon(read, stored)
+        known = {stored.name for stored in self.store.read(node_machines.current) if stored.machine.links}
         return {name: reason for name, reason in reasons.items() if name not in known}
 
     async def is_running(self, member: NodeMachine) -> bool:
-        """Whether its API answers now with its own certificate. Needs no credentials."""
-        known = next((one for one in self.connection.remembered() if member.is_called(one.name)), None)
+        """Whether the node's API answers now with its known certificate. Needs no credentials."""
+        known = next((node for node in self.connection.remembered() if member.is_called(node.name)), None)
         if known is not None and not member.former:
             with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
                 await check_certificate(known.address, self.connection.section.api_port, known.fingerprint)
                 return True
         return False
 
-    async def _read(self, member: NodeMachine, password: Secret | None, *, quickly: bool) -> Identity:
-        """Only SSH has the serial numbers. Raises `ClusterFailed`."""
-        machine = await self.admin.machine_of(member.name)
+    async def _read(self, node: NodeMachine, password: Secret | None, *, quickly: bool) -> Identity:
+        """Read a node's identity over SSH, or else its NICs through the API. Only SSH has the serial numbers.
+
+        Raises `ClusterFailed`.
+        """
+        machine = await self.admin.machine_of(node.name)
         if machine is not None and machine.identity.links:
             return evolve(machine.identity, disks=())
-        asked = await self.connection.member(password)
-        cards = await read_cards(asked, member.name)
-        if not cards and member.machine.links:
-            return member.machine
-        if not cards:
-            if quickly or trio.current_time() < self._next_report.get(member.name, 0):
+        api = await self.connection.member(password)
+        nics = await read_cards(api, node.name)
+        if not nics and node.machine.links:
+            return node.machine
+        if not nics:
+            if quickly or trio.current_time() < self._next_report.get(node.name, 0):
                 raise ClusterFailed("provd could read them neither over SSH nor from its system report")
             try:
-                cards = await read_cards_in_report(asked, member.name)
+                nics = await read_cards_in_report(api, node.name)
             finally:
-                if not cards:
-                    self._next_report[member.name] = trio.current_time() + REPORT_AGAIN_SECONDS
-        is_same = any(member.machine.has(card.mac) for card in cards)
-        return evolve(member.machine if is_same else Identity(), links=cards)
+                if not nics:
+                    self._next_report[node.name] = trio.current_time() + REPORT_AGAIN_SECONDS
+        is_same = any(node.machine.has(nic.mac) for nic in nics)
+        return evolve(node.machine if is_same else Identity(), links=nics)
 
 
 def _listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
+    """Return the stored machines, updated with the nodes that `cluster` lists. Writes nothing.
+
+    A node without known NICs gets the identity from its installation by provd, if there was one.
+    """
     return [
-        one if one.machine.links or one.former else evolve(one, machine=_installed(db, one))
-        for one in node_machines.as_listed(db, cluster)
+        node if node.machine.links or node.former else evolve(node, machine=_installed(db, node))
+        for node in node_machines.as_listed(db, cluster)
     ]
 
 
-def _installed(db: Db, member: NodeMachine) -> Identity:
-    """The machine that provd has installed with the name and address of `member`, if there is one."""
+def _installed(db: Db, node: NodeMachine) -> Identity:
+    """Return the identity of the host with the node's name and address, or an empty one."""
     for host in hosts.everyone(db):
-        if member.is_called(host.hostname) and str(host.ip) in member.addresses:
+        if node.is_called(host.hostname) and str(host.ip) in node.addresses:
             return identities.get(db, host.id).known or Identity()
     return Identity()
 
 
 def _update(db: Db, before: NodeMachine, machine: Identity) -> None:
-    """The member may have left or been rebuilt while provd read it."""
+    """Store a node's new identity, unless its record has changed.
+
+    The node may have left or been rebuilt while provd read it.
+    """
     if before in node_machines.current(db):
         node_machines.put(db, evolve(before, machine=machine, read_at=now()))

@@ -17,18 +17,20 @@ NAME_IT = "Name its guest with `provd settings set proxmox.own_guest ID`, or 0 i
 
 
 class OwnGuest:
+    """Tracks which guest of the cluster provd itself runs in."""
+
     def __init__(self, macs: Callable[[], Collection[str]] = own_macs) -> None:
         self.last: Guest | None = None
-        """As the cluster listed it last. None: provd is not known to run in a guest of the cluster."""
+        """provd's guest as the cluster listed it last. None if provd is not known to run in one."""
         self.named: int | None = None
-        """The owner's word, for when no MAC address tells. 0: provd runs in no guest."""
+        """The guest ID that the owner has set, for when no MAC address tells. 0: provd runs in no guest."""
         self._macs = macs
         self._others: set[int] = set()
-        """Guests that are not it. provd cannot become one of them without a restart."""
+        """The guests in which provd does not run. It cannot move to one of them without a restart."""
 
     @property
     def doubt(self) -> str:
-        """Why provd cannot tell whether it runs in a guest, without full stop. Empty: it can."""
+        """Why provd cannot tell whether it runs in a guest, without a full stop. Empty if it can."""
         if self.last is not None or self.named == 0:
             return ""
         if self.named is not None:
@@ -36,12 +38,21 @@ class OwnGuest:
         return "its container hides the network cards of the machine" if hides_cards() else ""
 
     def recognize(self, guests: Iterable[Guest], macs: Mapping[int, Collection[str]]) -> None:
-        """By configurations that were read already, because `update` can be refused or run out of time."""
-        own, running = set(self._macs()), (one for one in guests if one.status == "running")
-        self.last = self.last or next((it for it in running if own.intersection(macs.get(it.vmid, ()))), None)
+        """Find provd's guest among the running ones by MAC addresses that were read already, unless it is
+        known.
+
+        This is for when `update` is refused or runs out of time.
+        """
+        own, running = set(self._macs()), (guest for guest in guests if guest.status == "running")
+        self.last = self.last or next(
+            (guest for guest in running if own.intersection(macs.get(guest.vmid, ()))), None
+        )
 
     async def update(self, member: ApiClient, guests: Iterable[Guest]) -> None:
-        """`guests` are those of the cluster. Asks for the configuration of each running one once."""
+        """Find provd's guest among the cluster's `guests`, or follow it to its current node, and set `last`.
+
+        It reads the configuration of each running guest only once.
+        """
         running = {guest.vmid: guest for guest in guests if guest.status == "running"}
         if self.last is not None:
             self.last = running.get(self.last.vmid, self.last)  # it may have moved
@@ -64,10 +75,10 @@ class OwnGuest:
 
 
 async def read_macs(member: ApiClient, guest: Guest) -> set[str]:
-    """Raises `ClusterFailed`."""
+    """Return the MAC addresses in a guest's configuration, in lower case. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(guest.node, safe='')}/{guest.kind}/{guest.vmid}/config"
     config = await member.get(path)
     if not isinstance(config, dict):
         raise unexpected(f"{member.name}{path}", "no object")
-    cards = [str(value) for key, value in config.items() if re.fullmatch(r"net[0-9]+", key)]
-    return {mac.lower() for card in cards for mac in MAC.findall(card)}
+    nics = [str(value) for key, value in config.items() if re.fullmatch(r"net[0-9]+", key)]
+    return {mac.lower() for nic in nics for mac in MAC.findall(nic)}

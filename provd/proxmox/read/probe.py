@@ -1,4 +1,4 @@
-"""The running members, and questions to them. A question that hangs does not hold up or spoil another."""
+"""Queries the running nodes. A query that hangs does not delay or break another."""
 
 from collections import defaultdict
 from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping, Sequence
@@ -26,28 +26,34 @@ AT_ONCE = 6
 """sshd drops connections while more than ten are logging in."""
 
 RunOn = Callable[[str, str], Awaitable[Completed]]
-"""Runs a command on the member with that name. Raises `SshFailed`."""
+"""Runs a command on the node with that name. Raises `SshFailed`."""
 
 
 async def run_on(admin: ClusterAdmin, node: str, command: str) -> Completed:
-    """Commands that run at once share no session, because giving up on one can close its connection."""
+    """Run a command on a node in an SSH session of its own. Raises `SshFailed`.
+
+    Commands that run at once share no session, because cancelling one can close its connection.
+    """
     async with admin.open_node(node) as session:
         return await session.run(command)
 
 
 @frozen(kw_only=True)
 class ClusterView:
+    """The nodes, guests, HA services and replication jobs of the cluster at one moment."""
+
     at: datetime
     cluster: Cluster | None
     guests: Sequence[Guest] = ()
     services: Sequence[HaService] = ()
     jobs: Sequence[ReplicationJob] | None = ()
-    """None: provd could not read them."""
+    """The replication jobs, or None if provd could not read them."""
     servers: Servers = Factory(Servers)
     paused: Mapping[int, PausedReplication] = Factory(dict)
 
     @classmethod
     def of(cls, survey: Survey) -> Self:
+        """Build the view from a survey. Guests and HA services that it could not read count as none."""
         return cls(
             at=survey.at,
             cluster=survey.cluster,
@@ -59,7 +65,7 @@ class ClusterView:
 
     @classmethod
     async def read(cls, admin: ClusterAdmin, avoid: Collection[str] = ()) -> Self:
-        """Ask a member that is not in `avoid`. Raises `ClusterFailed`."""
+        """Read the view through a node that is not in `avoid`. Raises `ClusterFailed`."""
         at = now()
         cluster, guests, services, jobs = await admin.overview(avoid)
         return cls(
@@ -74,12 +80,18 @@ class ClusterView:
 
     @property
     def online(self) -> list[str]:
-        return [one.name for one in self.cluster.nodes if one.online] if self.cluster is not None else []
+        """The names of the online nodes."""
+        return [node.name for node in self.cluster.nodes if node.online] if self.cluster is not None else []
 
     def service(self, vmid: int) -> HaService | None:
-        return next((one for one in self.services if one.vmid == vmid and one.state != "ignored"), None)
+        """Return the guest's HA service, or None if it has none or HA ignores it."""
+        return next(
+            (service for service in self.services if service.vmid == vmid and service.state != "ignored"),
+            None,
+        )
 
     def jobs_of(self, vmid: int) -> list[ReplicationJob]:
+        """Return the guest's replication jobs."""
         return [job for job in self.jobs or () if job.guest == vmid]
 
     def replica_nodes(self, vmid: int) -> set[str]:
@@ -90,16 +102,21 @@ class ClusterView:
 
 @frozen
 class NoAnswer:
+    """The result of a query that has failed, with the reason."""
+
     reason: str
 
 
 class _NotReached(NoAnswer):
-    """Another node may answer."""
+    """The node could not be reached over SSH, so another one may answer."""
 
 
 @frozen(eq=False)
 class Probe:
-    """For one look at the cluster: it asks a node each question once."""
+    """Runs queries on nodes over SSH for one observation of the cluster.
+
+    It asks a node each query only once.
+    """
 
     run_on: RunOn
     _answers: dict[Hashable, object] = Factory(dict)
@@ -109,7 +126,10 @@ class Probe:
     async def ask(
         self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
     ) -> T | NoAnswer:
-        """`read(run, *arguments)` on the first of `nodes` that can be reached."""
+        """Return `read(run, *arguments)` from the first of `nodes` that can be reached, or a `NoAnswer`.
+
+        Results and failures are cached per node.
+        """
         answer: object = NoAnswer("no running node has it")
         for node in nodes:
             if (key := (node, read, arguments)) not in self._answers:
@@ -121,6 +141,7 @@ class Probe:
         return cast("T | NoAnswer", answer)
 
     async def _read(self, node: str, read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
+        """Run one query on a node with a time limit, and turn a failure into a `NoAnswer`."""
         try:
             async with self._logins[node]:
                 with trio.fail_after(ANSWER_SECONDS):
@@ -132,7 +153,7 @@ class Probe:
 
 
 async def each(work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:
-    """All at once. The results are in the order of `items`."""
+    """Run `work` for all items at once, and return the results in the order of `items`."""
     results: dict[int, Any] = {}
 
     async def keep(number: int, item: T) -> None:

@@ -1,4 +1,4 @@
-"""Why Proxmox VE would refuse to migrate a guest to a node, from `/nodes/N/TYPE/ID/migrate`."""
+"""Explains why Proxmox VE would refuse to migrate a guest to a node, from `/nodes/N/TYPE/ID/migrate`."""
 
 import json
 from collections.abc import Iterator, Mapping
@@ -9,7 +9,10 @@ from provd.domain.text.untrusted_json import one_line
 
 
 def refused_targets(preconditions: Mapping[str, Any], rules: Affinity) -> Mapping[str, str]:
-    """A clause for each refused node. It is empty if the plan decides. Raises `ValueError`."""
+    """Return the reason for each node that the preconditions refuse as a target.
+
+    The reason is empty if only HA rules object that provd's plan checks itself. Raises `ValueError`.
+    """
     # Virtual machines have the first spelling, and also list the allowed nodes there, without reasons.
     nodes = preconditions.get("not_allowed_nodes") or preconditions.get("not-allowed-nodes") or {}
     try:
@@ -23,8 +26,9 @@ def refused_targets(preconditions: Mapping[str, Any], rules: Affinity) -> Mappin
 
 
 def _reasons(node: str, why: Mapping[str, Any], rules: Affinity) -> Iterator[str]:
+    """Yield a clause for each objection to `node`, except the HA rules that provd's plan checks itself."""
     for kind, details in why.items():
-        causes = {one["cause"] for one in details} if kind == "blocking-ha-resources" else set()
+        causes = {blocker["cause"] for blocker in details} if kind == "blocking-ha-resources" else set()
         if causes and causes <= {"resource-affinity", "node-affinity"}:
             # The plan knows where other services will be, and maintenance ends a mere preference.
             if "node-affinity" in causes and rules.strict and rules.priority(node) < 0:
@@ -38,6 +42,7 @@ def _reasons(node: str, why: Mapping[str, Any], rules: Affinity) -> Iterator[str
 
 
 def _too_old(node: str, version: str | None, required: str) -> str:
+    """Return the message for a target whose pve-manager is too old for the guest's identity, with the fix."""
     needs = f"its identity needs pve-manager {required}"
     update = f"update {node} first, with `provd host update {node.lower()} --no-restart`"
     if version is None:

@@ -1,4 +1,4 @@
-"""Reads what the running members offer to the guests of a dead one."""
+"""Reads what the running nodes offer to the guests of a dead one: cores, mappings and free space."""
 
 import re
 from collections.abc import Collection, Mapping
@@ -23,14 +23,16 @@ timeout 20 pvesh get "/nodes/$node/storage" --storage "$1" --output-format json
 
 @frozen(kw_only=True)
 class Offers:
+    """The storages, HA rules, cores, resource mappings and snippet paths of the cluster's nodes."""
+
     members: Migrations = NO_GUESTS
-    """Without guests."""
+    """The free space of the storages and the HA rules. It lists no guests."""
     cores: Mapping[str, int] = field(factory=dict)
-    """Of the nodes that have reported them."""
+    """The number of CPU cores of each node that has reported it."""
     mappings: frozenset[tuple[str, str]] = frozenset()
     """Nodes, each with a resource mapping that it has, like `usb:zigbee`."""
     snippets: Mapping[str, str] = field(factory=dict)
-    """The path of each one."""
+    """The file path of each requested snippet."""
     unread: Mapping[str, str] = field(factory=dict)
     """What the node has failed to tell, with the reason."""
 
@@ -52,7 +54,7 @@ class _StatusRow:
 
 
 async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
-    """Any member knows them, also without quorum. Both functions raise `ClusterFailed`."""
+    """Read what the nodes offer to guests. Any node can tell, also without quorum. Raises `ClusterFailed`."""
     answers = await query_cluster(run, _MAPPINGS.values())
     mappings, unread = set[tuple[str, str]](), {}
     for kind, path in _MAPPINGS.items():
@@ -74,7 +76,11 @@ async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
 
 
 async def read_room(run: Run, storage: str) -> int:
-    """Free bytes. The cluster's own list lacks them while another storage keeps pvestatd waiting."""
+    """Return the free bytes of a storage on the node behind `run`. Raises `Inactive` or another
+    `ClusterFailed`.
+
+    The cluster's own list lacks them while another storage keeps pvestatd waiting.
+    """
     for row in Answers(await output_of(run, shell(_ROOM, storage)), "the node").table(_StatusRow, "storage"):
         if row.active:
             return row.avail

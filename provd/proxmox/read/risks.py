@@ -1,4 +1,4 @@
-"""What only a running member itself can tell about the risks of erasing it."""
+"""Reads the risks of erasing a node that only the running node itself can tell."""
 
 import re
 from collections import defaultdict
@@ -53,49 +53,57 @@ say end
 """
 
 _SHARED = re.compile(r"/etc/pve/(?!nodes/)")
-"""All members have these files."""
+"""Matches the files that all nodes have."""
 
 
 @frozen(kw_only=True)
 class Risks:
-    """The names are untrusted text."""
+    """The guests, encryption keys and Ceph services that erasing a node affects.
+
+    The names are untrusted text.
+    """
 
     guests: frozenset[int] = frozenset()
     keys: Mapping[str, str] = MappingProxyType({})
     """Key files on the system disk, by the encrypted volume that needs them."""
     ceph_services: frozenset[str] = frozenset()
-    """`osd`, `mon`, `mgr` and `mds`."""
+    """The kinds of its Ceph services: `osd`, `mon`, `mgr` and `mds`."""
     ceph_release: str = ""
     ceph_enterprise: bool | None = False
-    """It gets Ceph only from the repository that needs a subscription. None: apt did not tell."""
+    """Whether it gets Ceph only from the repository that needs a subscription. None if apt did not tell."""
 
 
 def risks_command(node: str) -> str:
+    """Return the command that prints the node's guests, disk encryption key files and Ceph services."""
     return shell(FUNCTIONS + _READ, node)
 
 
 def parse_risks(done: Completed) -> Risks:
-    """Raises `ClusterFailed` unless the reply is complete."""
-    found: defaultdict[str, list[str]] = defaultdict(list)
+    """Parse the result of `risks_command`. Raises `ClusterFailed` unless the reply is complete."""
+    facts: defaultdict[str, list[str]] = defaultdict(list)
     for line in done.stdout.splitlines():
         kind, _, value = line.partition("\t")
-        found[kind].append(value)
-    if done.exit_status != 0 or "end" not in found:
+        facts[kind].append(value)
+    if done.exit_status != 0 or "end" not in facts:
         raise ClusterFailed(one_line(done.stderr.strip()) or "its reply is incomplete")
-    release = re.search(r"\) ([a-z]+) ", "".join(found["version"]))
-    repositories = [site for site in found["repository"] if "/ceph-" in site]
+    release = re.search(r"\) ([a-z]+) ", "".join(facts["version"]))
+    repositories = [site for site in facts["repository"] if "/ceph-" in site]
     is_enterprise = bool(repositories) and all("//enterprise." in site for site in repositories)
     return Risks(
-        guests=frozenset(int(vmid) for vmid in found["guest"] if vmid.isdecimal()),
-        keys=_lost_keys(found["key"], "".join(found["root"])),
-        ceph_services=frozenset(found["ceph"]),
+        guests=frozenset(int(vmid) for vmid in facts["guest"] if vmid.isdecimal()),
+        keys=_lost_keys(facts["key"], "".join(facts["root"])),
+        ceph_services=frozenset(facts["ceph"]),
         ceph_release=release[1] if release is not None else "",
-        ceph_enterprise=None if found["apt_failed"] else is_enterprise,
+        ceph_enterprise=None if facts["apt_failed"] else is_enterprise,
     )
 
 
 def _lost_keys(lines: list[str], root: str) -> dict[str, str]:
-    """A key counts as lost unless it is known to be somewhere else."""
+    """Return the key files that erasing the system disk would destroy, by their encrypted volume.
+
+    A key counts as lost unless it is known to be somewhere else. `root` is the source of the root file
+    system.
+    """
     lost = {}
     for line in lines:
         volume, _, rest = line.partition("\t")
@@ -107,7 +115,7 @@ def _lost_keys(lines: list[str], root: str) -> dict[str, str]:
 
 
 def _storage(source: str) -> str:
-    """The volume group, disk or ZFS pool of a mounted file system."""
+    """Return the volume group, disk or ZFS pool of a mount's source."""
     if source.startswith("/dev/mapper/"):
         return source.partition("-")[0]
     return source.rstrip("0123456789") if source.startswith("/") else source.partition("/")[0]

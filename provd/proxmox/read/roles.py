@@ -1,4 +1,4 @@
-"""The shell functions in roles.sh, which scripts for members put in front of their own text."""
+"""The shell functions in roles.sh, which scripts for nodes put in front of their own text."""
 
 from importlib.resources import files
 

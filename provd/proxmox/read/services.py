@@ -11,9 +11,9 @@ from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.system import own_machine
 
 FILE_SERVER = re.compile(r"//(?P<smb>[^/]+)/(?P<share>[^/]+).*|(?P<nfs>[^/]+):(?P<export>/.*)")
-"""The source of a mount."""
+"""Matches the source of an SMB or NFS mount."""
 _SECRET = re.compile(r".*://.*|^[^/]*@|(?<=^//)[^/]*@")
-"""The user in the source of a mount, or a whole URL. Both can include a password."""
+"""Matches the user in the source of a mount, or a whole URL. Both can include a password."""
 
 _SETTINGS = {
     Role.GATEWAY: re.compile(r"(?m)^[ \t]*(?:gateway|default via)[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
@@ -23,57 +23,76 @@ _SETTINGS = {
 
 
 def of_storage(storage: Storage, every: Mapping[str, Storage]) -> Service:
-    """It has no host unless it is on a server, or on top of such a storage."""
+    """Return the file or backup service on which a storage depends. `every` has all storages by ID.
+
+    Its host is empty unless the storage is on a server, or on top of such a storage.
+    """
     role = Role.BACKUP_SERVER if storage.kind == "pbs" else Role.STORAGE
     return Service(role=role, host=every.get(storage.base, storage).server, storage=storage.id)
 
 
 def of_storages(storages: Collection[Storage]) -> list[Service]:
-    every = {one.id: one for one in storages}
-    return [found for one in storages if not one.disabled and (found := of_storage(one, every)).host]
+    """Return the service of each enabled storage that is on a server."""
+    every = {storage.id: storage for storage in storages}
+    return [
+        service
+        for storage in storages
+        if not storage.disabled and (service := of_storage(storage, every)).host
+    ]
 
 
 def of_node(
     node: str, settings: str, mounts: Iterable[tuple[str, str]] = (), storages: Collection[Storage] = ()
 ) -> list[Service]:
-    """`settings` has lines of interfaces, resolv.conf and corosync.conf. A mount is a source and a target."""
-    own = [one for one in storages if one.is_on(node)]
-    found = [
-        Service(role=role, host=one) for role, line in _SETTINGS.items() for one in line.findall(settings)
+    """Return the gateways, DNS servers, QDevice, and file and backup servers that a node uses.
+
+    `settings` has lines of interfaces, resolv.conf and corosync.conf. A mount is a source and a target.
+    """
+    own = [storage for storage in storages if storage.is_on(node)]
+    services = [
+        Service(role=role, host=host) for role, line in _SETTINGS.items() for host in line.findall(settings)
     ]
-    found += [*of_storages(own), *_of_mounts(mounts, own)]
-    return [evolve(one, node=node.lower()) for one in dict.fromkeys(found)]
+    services += [*of_storages(own), *_of_mounts(mounts, own)]
+    return [evolve(service, node=node.lower()) for service in dict.fromkeys(services)]
 
 
 def of_provd() -> list[Service]:
+    """Return the gateways and DNS servers that provd's own machine uses."""
     routers = own_machine.gateway_macs().items()
     found = [Service(role=Role.GATEWAY, host=address, macs=frozenset({mac})) for address, mac in routers]
     return found + of_node("", own_machine.resolver_settings())
 
 
 def server_of(source: str) -> str:
-    """For the source of a mount. Empty: it is no share."""
+    """Return the server in the source of an NFS or SMB mount, or an empty string for other sources."""
     remote = FILE_SERVER.fullmatch(source)
     return (remote["nfs"] or remote["smb"]).rpartition("@")[2].strip("[]") if remote else ""
 
 
 def _of_mounts(mounts: Iterable[tuple[str, str]], storages: Collection[Storage]) -> Iterator[Service]:
-    managed = {one.path or f"/mnt/pve/{one.id}" for one in storages if one.server}
+    """Yield a service for each NFS or SMB mount that is no storage itself, and for each directory storage on
+    one.
+    """
+    managed = {storage.path or f"/mnt/pve/{storage.id}" for storage in storages if storage.server}
     shares = [
         Service(role=Role.STORAGE, host=host, path=target.rstrip("/"), source=_SECRET.sub("", source))
         for source, target in mounts
         if (host := server_of(source)) and target.rstrip("/") not in managed
     ]
     yield from shares
-    for storage in (one for one in storages if one.kind == "dir" and not one.disabled):
-        if above := [one for one in shares if one.has_path(storage.path)]:
-            yield evolve(max(above, key=lambda one: one.path), storage=storage.id)
+    for storage in (storage for storage in storages if storage.kind == "dir" and not storage.disabled):
+        if above := [share for share in shares if share.has_path(storage.path)]:
+            yield evolve(max(above, key=lambda share: share.path), storage=storage.id)
 
 
 def candidates(
     guests: Iterable[Guest], configs: Mapping[int, GuestConfig], known: Servers
 ) -> Iterator[Candidate]:
-    """The cluster has neither the name nor the status of a guest on an offline node."""
+    """Yield each guest that is no template as a possible infrastructure guest, with its name and addresses.
+
+    The cluster has neither the name nor the status of a guest on an offline node, so these come from its
+    configuration and from `known`.
+    """
     for guest in guests:
         config, old = configs.get(guest.vmid), known.candidates.get(guest.vmid)
         settings = config.settings if config is not None else {}

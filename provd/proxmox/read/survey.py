@@ -1,6 +1,6 @@
-"""Reads everything about a cluster that provd's decisions need, through one member.
+"""Reads everything about a cluster that provd's decisions need, through one node.
 
-Members, votes and the release are required. Other data can be inaccessible because of missing privileges, an
+Nodes, votes and the release are required. Other data can be inaccessible because of missing privileges, an
 older release, or an offline node. It is then None, and `unseen` has the reason.
 """
 
@@ -37,7 +37,7 @@ from provd.system import clock
 T = TypeVar("T")
 
 AT_ONCE = 3
-"""Parallel requests to one member. Its API has three workers, which also serve others."""
+"""Parallel requests to one node. Its API has three workers, which also serve others."""
 
 
 async def survey(
@@ -48,11 +48,13 @@ async def survey(
     *,
     node_details: bool = True,
 ) -> Survey:
-    """Raises `ClusterFailed` if the members, their votes or the release are inaccessible. Safe to cancel.
+    """Read the cluster's nodes, guests, HA, replication, storages and tasks through one node. Safe to cancel.
 
-    `status` and `fingerprints` are what `member` has just said. If nothing suggests a change since
+    `status` and `fingerprints` are what that node has just reported. If nothing suggests a change since
     `earlier`, the single nodes are not asked again. Without `node_details`, it omits each node's release,
     processor and certificate.
+
+    Raises `ClusterFailed` if the nodes, their votes or the release are inaccessible.
     """
     status, permissions = status or await member.status(), SharedAnswers()
     configured = await member.config_nodes()
@@ -64,6 +66,7 @@ async def survey(
     found: dict[str, Any] = {}
 
     async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
+        """Read one field of the survey and keep its value, which is None if that fails."""
         found[field] = await read.field(field, work)
 
     certificates: dict[str, Certificate] = {}
@@ -72,7 +75,7 @@ async def survey(
     if node_details and not fingerprints:
         fingerprints = await read.field("certificates", member.fingerprints)
     fingerprints = fingerprints or {}
-    kept = earlier if earlier is not None and _still_holds(earlier, cluster, release, fingerprints) else None
+    kept = earlier if earlier is not None and _can_reuse(earlier, cluster, release, fingerprints) else None
     async with trio.open_nursery() as nursery:
         works: dict[str, Callable[[], Awaitable[object]]] = {
             "ha_services": partial(read_ha_services, member, status.ha_reply),
@@ -99,7 +102,7 @@ async def survey(
         found["ha_maintenance"] &= {node.name for node in status.nodes}
     ceph = found.pop("ceph_nodes", None)
     if kept is not None:
-        certificates = {one.node: one for one in kept.certificates}
+        certificates = {cert.node: cert for cert in kept.certificates}
         releases, processors = dict(kept.releases), dict(kept.processors)
         ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
     return Survey(
@@ -119,24 +122,29 @@ async def survey(
     )
 
 
-def _still_holds(
+def _can_reuse(
     earlier: Survey, cluster: Cluster | None, release: str, fingerprints: Mapping[str, str]
 ) -> bool:
-    """Different releases mean that an update is under way."""
+    """Whether the details of each node in an earlier survey can be used again.
+
+    That survey must be complete, with the same nodes online, the same certificates, and this one release.
+    Different releases mean that an update is under way.
+    """
     return (
         not (earlier.unseen or earlier.ceph_unread)
         and _online(earlier.cluster) == _online(cluster)
         and set(earlier.releases.values()) == {release}
-        and {one.node: one.fingerprint for one in earlier.certificates} == fingerprints
+        and {cert.node: cert.fingerprint for cert in earlier.certificates} == fingerprints
     )
 
 
 def _online(cluster: Cluster | None) -> Mapping[str, bool]:
+    """Return for each node's name whether it is online. Empty without a cluster."""
     return {node.name: node.online for node in cluster.nodes} if cluster is not None else {}
 
 
 async def read_cluster(member: ApiClient, status: ClusterStatus | None = None) -> Cluster | None:
-    """Only members and votes; None without a cluster. Raises `ClusterFailed`."""
+    """Read only the cluster's nodes and votes. Returns None without a cluster. Raises `ClusterFailed`."""
     status = status or await member.status()
     configured = await member.config_nodes()
     return survey_parse.parse_cluster(status, configured, await read_qdevice(member, len(status.nodes)))
@@ -148,10 +156,14 @@ class Reader:
 
     member: ApiClient
     failures: dict[str, ClusterFailed] = Factory(dict)
-    """The first one of each field."""
+    """The first failure of each field."""
     limit: trio.CapacityLimiter = Factory(lambda: trio.CapacityLimiter(AT_ONCE))
 
     async def field(self, name: str, work: Callable[[], Awaitable[T]]) -> T | None:
+        """Return the result of `work`.
+
+        If it raises `ClusterFailed`, record that for the field and return None.
+        """
         async with self.limit:
             try:
                 return await work()
@@ -161,19 +173,22 @@ class Reader:
 
 
 def is_denied(failure: ClusterFailed) -> bool:
+    """Whether the API refused the request for lack of permission (status 403)."""
     return isinstance(failure, NodeRefused) and failure.status == 403
 
 
 def asked(member: ApiClient, path: str) -> str:
+    """Return the node's address with the path, to name a request in error messages."""
     return f"{member.name}{path}"
 
 
 async def read_all_of(
     member: ApiClient, path: str, privilege: str, root: str, shared: SharedAnswers | None
 ) -> object:
-    """Read a path that silently omits what the user may not see. Raises `MemberRefused` then.
+    """Read a path that silently omits what the user may not see.
 
-    With `shared`, the reads of one survey ask for the permissions once.
+    Raises `NodeRefused` unless the user has `privilege` on `root` and below it. With `shared`, the reads of
+    one survey ask for the permissions once.
     """
     data = await member.get(path)
     if not member.is_root:
@@ -189,11 +204,16 @@ async def read_all_of(
 
 
 async def read_qdevice(member: ApiClient, nodes: int) -> tuple[int, bool]:
+    """Return the votes of the QDevice in a cluster of so many nodes, and whether it is connected.
+
+    Without a QDevice, that is 0 and True.
+    """
     path = "/cluster/config/qdevice"
     return survey_parse.parse_qdevice(await member.get(path), nodes, asked(member, path))
 
 
 async def read_guests(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
+    """Return all guests of the cluster, sorted by ID. Raises `NodeRefused` if the user may not see all."""
     path = "/cluster/resources?type=vm"
     data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_guests(data, asked(member, path))
@@ -212,6 +232,7 @@ async def read_disks(member: ApiClient, node: str) -> tuple[Disk, ...]:
 async def read_replication(
     member: ApiClient, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
 ) -> tuple[ReplicationJob, ...]:
+    """Return all replication jobs. The source of each is the node that `guests` lists for its guest."""
     path = "/cluster/replication"
     data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_replication(data, guests, asked(member, path))
@@ -233,29 +254,38 @@ async def read_storages(member: ApiClient, shared: SharedAnswers | None = None) 
 
 
 async def read_tasks(member: ApiClient, online: Collection[str]) -> tuple[Task, ...]:
-    """It omits the tasks of other users without Sys.Audit on /, but the list of members needs that too."""
+    """Return the tasks that run on the `online` nodes, except consoles.
+
+    The API omits the tasks of other users without Sys.Audit on /, but the list of nodes needs that too.
+    """
     path = "/cluster/tasks"
     return survey_parse.parse_tasks(await member.get(path), online, asked(member, path))
 
 
 async def read_ha_services(member: ApiClient, ha_reply: object = None) -> tuple[HaService, ...]:
-    """Return the HA services. `ha_reply` is what `member` has just said."""
+    """Return the HA services. `ha_reply` is an HA status that was just read, and saves the request."""
     return survey_parse.parse_ha_services(ha_reply or await member.get(HA_STATUS), asked(member, HA_STATUS))
 
 
 async def read_ha_maintenance(member: ApiClient) -> frozenset[str]:
+    """Return the nodes that are in HA maintenance mode, or have a request for it."""
     path = "/cluster/ha/status/manager_status"
     return survey_parse.parse_ha_maintenance(await member.get(path), asked(member, path))
 
 
 async def read_ha_rules(member: ApiClient) -> tuple[HaRule, ...]:
+    """Return the HA rules that name nodes, and the HA groups."""
     rules, groups = await read_rule_replies(member)
     found = survey_parse.parse_ha_rules(rules, asked(member, "/cluster/ha/rules"))
     return found + survey_parse.parse_ha_groups(groups, asked(member, "/cluster/ha/groups"))
 
 
 async def read_rule_replies(member: ApiClient) -> tuple[object, object]:
-    """PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups."""
+    """Return the raw API responses for the HA rules and the HA groups, with an empty list for an unsupported
+    one.
+
+    PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups.
+    """
     try:
         rules = await member.get("/cluster/ha/rules")
     except NodeRefused as exc:
@@ -269,30 +299,35 @@ async def read_rule_replies(member: ApiClient) -> tuple[object, object]:
 
 
 async def read_certificate(read: Reader, node: str, listed: str, found: dict[str, Certificate]) -> None:
-    """Read when the certificate ends. `listed` is its fingerprint in the list of nodes, or empty."""
+    """Add a node's API certificate with its expiry date to `found`, or record the failure in `read`.
+
+    `listed` is its fingerprint in the list of nodes, or empty.
+    """
     path = f"/nodes/{quote(node, safe='')}/certificates/info"
 
-    async def look() -> None:
+    async def query() -> None:
         data = await read.member.get(path)
         fingerprint, not_after = survey_parse.parse_served_certificate(data, asked(read.member, path))
         if listed or fingerprint:
             found[node] = Certificate(node=node, fingerprint=listed or fingerprint, not_after=not_after)
 
-    await read.field("certificates", look)
+    await read.field("certificates", query)
 
 
 async def read_release(read: Reader, node: str, found: dict[str, str]) -> None:
+    """Add a node's Proxmox VE version to `found`, or record the failure in `read`."""
     path = f"/nodes/{quote(node, safe='')}/version"
 
-    async def look() -> None:
+    async def query() -> None:
         data = await read.member.get(path)
         found[node] = parse(survey_parse.VersionRow, data, asked(read.member, path)).version
 
-    await read.field("releases", look)
+    await read.field("releases", query)
 
 
 async def read_processor(read: Reader, node: str, found: dict[str, Processor]) -> None:
-    """A failure does not make the survey incomplete: the processor is unknown then.
+    """Add a node's processor architecture to `found`. After a failure it is unknown, but the survey is
+    complete.
 
     `host-arch` in /cluster/resources would need fewer requests, but older releases omit it on ARM too.
     """

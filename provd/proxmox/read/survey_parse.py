@@ -1,6 +1,6 @@
 """Parses the API responses for a survey. Raises `ClusterFailed` for invalid ones.
 
-Fields are those of pve-manager and pve-ha-manager 8.1 to 9.2. `asked` is the member and the path of the
+Fields are those of pve-manager and pve-ha-manager 8.1 to 9.2. `asked` is the node and the path of the
 request, for messages.
 """
 
@@ -44,6 +44,8 @@ OWN_CERTIFICATE, CLUSTER_CERTIFICATE = "pveproxy-ssl.pem", "pve-ssl.pem"
 
 @frozen(kw_only=True)
 class NodeRow:
+    """A row of `/cluster/resources?type=node`."""
+
     node: str
     status: str = "unknown"
     maxmem: int = 0
@@ -55,7 +57,7 @@ class NodeRow:
 
 @frozen(kw_only=True)
 class DiskRow:
-    """`unknown` for what udev does not know."""
+    """A row of `/nodes/N/disks/list`. A value that udev does not know is `unknown`."""
 
     devpath: str
     model: str = ""
@@ -102,6 +104,8 @@ class GroupRow:
 
 @frozen(kw_only=True)
 class JobRow:
+    """A row of `/cluster/replication`."""
+
     id: str
     guest: int
     source: str = ""
@@ -110,7 +114,10 @@ class JobRow:
     remove_job: str = ""
 
     def job(self, home: str) -> ReplicationJob:
-        """`home` is the node of the guest. If HA has recovered it on the target, the job turns around."""
+        """Return the job as it runs from `home`, the node of its guest.
+
+        If HA has recovered the guest on the target, the job runs in the opposite direction.
+        """
         return ReplicationJob(
             id=self.id,
             guest=self.guest,
@@ -129,7 +136,10 @@ class JobStatusRow:
 
 
 def _content_dirs(value: object) -> str:
-    """Return `backup=own,iso=cds`. Most releases send an object here, although their schema says text."""
+    """Return a storage's `content-dirs` as text like `backup=own,iso=cds`.
+
+    Most releases send an object here, although their schema says text.
+    """
     if isinstance(value, dict):
         value = ",".join(f"{content}={directory}" for content, directory in value.items())
     return parse_line(value, str)
@@ -150,7 +160,7 @@ class StorageSettings:
     content: str = ""
     server: str = ""
     server2: str = ""
-    """It takes over when `server` fails."""
+    """The server that takes over when `server` fails."""
     portal: str = ""
     export: str = ""
     share: str = ""
@@ -162,6 +172,10 @@ class StorageSettings:
     content_dirs: ContentDirs = ""
 
     def parsed(self) -> Storage:
+        """Convert the row to a `Storage`. It is shared if it has the flag or a type in `SHARED`.
+
+        A storage with a second server gets no `server`, because it does not depend on one alone.
+        """
         portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal)
         share, datastore = self.share and f"smb:{self.share}", self.datastore and f"pbs:{self.datastore}"
         return Storage(
@@ -218,7 +232,7 @@ class KernelRow:
 def parse_cluster(
     status: ClusterStatus, configured: Sequence[ConfigNode], qdevice: tuple[int, bool]
 ) -> Cluster | None:
-    """Combines the online status with the configured votes and links. None without a cluster."""
+    """Combine the online status with the configured votes and links. Returns None without a cluster."""
     if status.name is None:
         return None
     if not configured:
@@ -242,17 +256,22 @@ def parse_cluster(
 
 
 def _node(config: ConfigNode, online: bool, ip: IPAddress | None) -> Node:
+    """Build a `Node` from its entry in corosync.conf.
+
+    Without `ip`, it gets the IP address of link 0, if any.
+    """
     return Node(
         name=config.name,
         nodeid=config.nodeid,
         votes=config.quorum_votes,
         online=online,
-        address=ip or _literal(config.ring0_addr or ""),
+        address=ip or _as_ip_address(config.ring0_addr or ""),
         links=dict(config.links),
     )
 
 
-def _literal(address: str) -> IPAddress | None:
+def _as_ip_address(address: str) -> IPAddress | None:
+    """Return the text as an IP address, or None if it is something else, such as a host name."""
     try:
         return ip_address(address)
     except ValueError:
@@ -260,7 +279,7 @@ def _literal(address: str) -> IPAddress | None:
 
 
 def parse_qdevice(data: object, nodes: int, asked: str) -> tuple[int, bool]:
-    """The votes of the QDevice, and whether it is connected.
+    """Return the votes of the QDevice, and whether it is connected. Without a QDevice, that is 0 and True.
 
     The API does not report the votes: `pvecm qdevice setup` assigns one for an even number of nodes
     (ffsplit), and the number of nodes minus one for an odd number (lms).
@@ -311,7 +330,7 @@ def parse_online_nodes(data: object, asked: str) -> tuple[NodeRow, ...]:
 
 
 def parse_machine(data: object, asked: str) -> str:
-    """`uname -m`, from `/nodes/{node}/status`."""
+    """Return a node's architecture, as `uname -m` prints it, from `/nodes/{node}/status`."""
     return parse(KernelRow, data.get("current-kernel") if isinstance(data, dict) else None, asked).machine
 
 
@@ -330,7 +349,10 @@ def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
 
 
 def ha_rows(data: object, asked: str) -> list[dict[str, Any]]:
-    """The rows of `/cluster/ha/status/current`. One without a type could be a service."""
+    """Return the rows of `/cluster/ha/status/current`.
+
+    A row without a type is an error: it could be a service.
+    """
     found = rows(data, asked)
     if not all(row.get("type") for row in found):
         raise unexpected(asked, "a row without a type")
@@ -344,13 +366,18 @@ def parse_ha_services(data: object, asked: str) -> tuple[HaService, ...]:
 
 
 def _state(row: ServiceRow) -> str:
-    """While HA is disarmed, it shows the same state for all services."""
+    """Return the state of an HA service, or its requested state if that is off and HA is disarmed.
+
+    While HA is disarmed, it shows the same state for all services.
+    """
     is_off = row.state in ("freeze", "ignore") and row.request_state in ("stopped", "disabled", "ignored")
     return row.request_state if is_off else row.state
 
 
 def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
-    """Nodes in maintenance mode, or with a request for it, from `/cluster/ha/status/manager_status`."""
+    """Return the nodes in maintenance mode, or with a request for it, from
+    `/cluster/ha/status/manager_status`.
+    """
     manager = _mapping(_mapping(data, asked).get("manager_status") or {}, asked)
     states = _mapping(manager.get("node_status") or {}, asked)
     requests = _mapping(manager.get("node_request") or {}, asked)
@@ -361,7 +388,7 @@ def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
 
 
 def parse_ha_rules(data: object, asked: str) -> tuple[HaRule, ...]:
-    """Rules with nodes, from `/cluster/ha/rules` (PVE 9)."""
+    """Return the rules that name nodes, from `/cluster/ha/rules` (PVE 9)."""
     found = parse_rows(RuleRow, data, asked)
     if any(row.type == "node-affinity" and not row.nodes for row in found):
         raise unexpected(asked, "a node affinity rule without nodes")
@@ -389,7 +416,7 @@ def parse_ha_groups(data: object, asked: str) -> tuple[HaRule, ...]:
 
 
 def _without_priorities(nodes: str) -> tuple[str, ...]:
-    """The node names in a value like `pve1:2,pve2`."""
+    """Return the node names in a value like `pve1:2,pve2`."""
     return tuple(name.partition(":")[0] for name in _listed(nodes))
 
 
@@ -400,7 +427,7 @@ def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tupl
 
 
 def parse_jobs_without_run(data: object, asked: str) -> dict[str, bool]:
-    """Parse `/nodes/NODE/replication`."""
+    """Return the jobs in `/nodes/NODE/replication` that have never synced, each with whether it runs now."""
     return {row.id: bool(row.pid) for row in parse_rows(JobStatusRow, data, asked) if not row.last_sync}
 
 
@@ -411,7 +438,10 @@ def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
 
 
 def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task, ...]:
-    """Parse `/cluster/tasks`. It keeps the last list of a node that has gone offline."""
+    """Return the running tasks of the `online` nodes from `/cluster/tasks`, except consoles.
+
+    The API keeps the last list of a node that has gone offline.
+    """
     found = parse_rows(TaskRow, data, asked)
     return tuple(
         Task(node=row.node, kind=row.type, subject=row.id)
@@ -421,7 +451,7 @@ def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task
 
 
 def parse_ceph_nodes(data: object, asked: str) -> frozenset[str]:
-    """The nodes with Ceph daemons, from `/cluster/ceph/metadata`."""
+    """Return the nodes with Ceph daemons, from `/cluster/ceph/metadata`."""
     metadata = _mapping(data, asked)
     if not metadata.get("mon"):
         raise unexpected(asked, "no monitor")
@@ -430,15 +460,18 @@ def parse_ceph_nodes(data: object, asked: str) -> frozenset[str]:
 
 
 def _ceph_hosts(data: object, asked: str) -> Iterator[str]:
-    """A service that Ceph has not heard from has its host only in its key, `NAME@HOST`."""
-    services = [("", one) for one in data] if isinstance(data, list) else _mapping(data, asked).items()
+    """Yield the short host name of each Ceph service in `data`.
+
+    A service that Ceph has not heard from has its host only in its key, `NAME@HOST`.
+    """
+    services = [("", entry) for entry in data] if isinstance(data, list) else _mapping(data, asked).items()
     for key, service in services:
         if host := _mapping(service, asked).get("hostname") or key.partition("@")[2]:
             yield parse(str, host, asked).partition(".")[0]
 
 
 def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | None]:
-    """Fingerprint and end date of the API certificate, from `/nodes/N/certificates/info`."""
+    """Return the fingerprint and expiry date of the API certificate, from `/nodes/N/certificates/info`."""
     files = {row.filename: row for row in parse_rows(CertificateRow, data, asked)}
     served = files.get(OWN_CERTIFICATE) or files.get(CLUSTER_CERTIFICATE)
     if served is None:
@@ -447,6 +480,7 @@ def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | 
 
 
 def _moment(seconds: int | None, asked: str) -> datetime | None:
+    """Convert a Unix time to UTC, and keep None. Raises `ClusterFailed` if it is out of range."""
     try:
         return None if seconds is None else datetime.fromtimestamp(seconds, UTC)
     except (ValueError, OverflowError, OSError) as exc:
@@ -454,10 +488,12 @@ def _moment(seconds: int | None, asked: str) -> datetime | None:
 
 
 def _listed(text: str) -> tuple[str, ...]:
+    """Split a list at white space, commas and semicolons."""
     return tuple(re.findall(r"[^\s,;]+", text))
 
 
 def _mapping(data: object, asked: str) -> Mapping[str, Any]:
+    """Return `data` if it is a JSON object. Raises `ClusterFailed` otherwise."""
     if not isinstance(data, dict):
         raise unexpected(asked, "no object")
     return data

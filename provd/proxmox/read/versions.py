@@ -1,4 +1,4 @@
-"""Reads which packages are installed: on members through the API, and on any system over SSH."""
+"""Reads which packages are installed: on nodes through the API, and on any system over SSH."""
 
 from collections.abc import Mapping
 from urllib.parse import quote
@@ -32,11 +32,13 @@ class VersionRow:
     Package: str
     CurrentState: str = ""
     OldVersion: str = ""
-    """The installed one."""
+    """The installed version."""
 
 
 @frozen(kw_only=True)
 class Installed:
+    """The Debian packages that are installed on a system, and those of them that are on hold."""
+
     versions: Versions
     sources: Mapping[str, str]
     """The source package of each package."""
@@ -44,7 +46,7 @@ class Installed:
 
 
 async def read_versions(member: ApiClient, node: str) -> Versions:
-    """The packages that `pveversion -v` lists. Raises `ClusterFailed`."""
+    """Return the installed versions of the packages that `pveversion -v` lists. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/apt/versions"
     asked = f"{member.name}{path}"
     found = parse_rows(VersionRow, await member.get(path), asked)
@@ -55,18 +57,22 @@ async def read_versions(member: ApiClient, node: str) -> Versions:
 
 
 def _complete(versions: Versions, asked: str) -> Versions:
-    """An empty version would count as older than any other."""
+    """Return `versions` unchanged.
+
+    Raises `ClusterFailed` if one is empty, which would count as older than any other.
+    """
     if unknown := [name for name, version in versions.items() if not version]:
         raise ClusterFailed(f"{asked} lists no version of {', '.join(unknown)}")
     return versions
 
 
 def installed_command() -> str:
+    """Return the command that prints each installed package with its version, source and selection state."""
     return shell(_INSTALLED)
 
 
 def parse_installed(done: Completed) -> Installed:
-    """Raises `ClusterFailed`."""
+    """Parse the result of `installed_command`. Raises `ClusterFailed` if it failed or lacks pve-manager."""
     found = [words for line in done.stdout.splitlines() if len(words := one_line(line).split(" ")) == 4]
     versions = {name: version for name, version, _, _ in found}
     if done.exit_status != 0 or "pve-manager" not in versions:

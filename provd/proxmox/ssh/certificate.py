@@ -17,7 +17,7 @@ COMMAND = shell(_READ)
 
 
 def parse_fingerprint(done: Completed) -> str:
-    """Raises `ClusterFailed`."""
+    """Return the SHA-256 fingerprint that `COMMAND` has printed. Raises `ClusterFailed`."""
     found = re.search(r"(?m)=((?:[0-9A-F]{2}:){31}[0-9A-F]{2})$", done.stdout)
     if done.exit_status != 0 or found is None:
         raise ClusterFailed(f"its certificate could not be read: {done.last_lines}")

@@ -34,7 +34,7 @@ class HostSsh:
     key: KeyPair
     host_keys: tuple[str, ...]
     key_expires: datetime | None = None
-    """None: provd has removed the key from the host."""
+    """When the host stops accepting the key. None if provd has removed it from the host."""
 
     @asynccontextmanager
     async def open(self) -> AsyncIterator[Session]:
@@ -84,4 +84,5 @@ class HostSsh:
 
 
 async def report_lost(context: OperationContext, error: SshFailed) -> None:
+    """Write to the operation's activity log that the SSH connection was lost and provd reconnects."""
     await context.report(Event.JOIN_CONNECTION_LOST, f"connection lost, reconnecting: {error}")

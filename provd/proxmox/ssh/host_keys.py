@@ -1,6 +1,6 @@
-"""The SSH host keys of cluster members.
+"""The SSH host keys of cluster nodes.
 
-Hosts that provd installed have reported their keys. The key of any other member is pinned at the first
+Hosts that provd installed have reported their keys. The key of any other node is pinned at the first
 connection, which reveals only a public key and changes only that machine. Afterwards, other keys are
 rejected.
 """
@@ -16,12 +16,17 @@ from provd.system.ssh import learn_host_key
 
 
 class NodeKeys:
+    """Looks up the SSH host keys that provd accepts from each node."""
+
     def __init__(self, fleet: Fleet, ssh: SshSection) -> None:
         self._fleet = fleet
         self._ssh = ssh
 
     async def of(self, member: KnownNode) -> tuple[str, ...]:
-        """Lines in the format of `.pub` files. Raises `SshFailed` if the first connection fails."""
+        """Return a node's host keys as lines of `.pub` files.
+
+        If none is known, it connects and pins the one it gets. Raises `SshFailed` if that connection fails.
+        """
         if reported := self._fleet.store.read(lambda db: reported_keys(db, member)):
             return reported
         if member.ssh_host_keys:
@@ -39,7 +44,7 @@ class NodeKeys:
 
 
 def reported_keys(db: Db, member: KnownNode) -> tuple[str, ...]:
-    """Those that the host reported after its installation, if provd installed it."""
+    """Return the SSH host keys that a node reported after provd installed it. Empty for other nodes."""
     return next(
         (
             hosts.host_keys(db, host.id)

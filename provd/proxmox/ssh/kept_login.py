@@ -29,18 +29,23 @@ RESPONSE_SECONDS = 1.0
 
 @define(eq=False)
 class _Login:
+    """One open SSH connection to a node."""
+
     node: str
     parameters: object
     reusable_until: float
     idle_session: Session | None = None
-    """None while it is lent."""
+    """The session while nobody uses it, and None while it is lent."""
     connection: AsyncExitStack = Factory(AsyncExitStack)
     lifetime: trio.CancelScope = Factory(trio.CancelScope)
 
 
 @define(eq=False)
 class KeptLogins:
-    """Lends each session to one user at a time, because a cancellation can drop its connection."""
+    """A pool of SSH logins.
+
+    It lends each to one user at a time, because a cancellation can drop its connection.
+    """
 
     _logins: list[_Login] = field(init=False, factory=list)
     _nursery: trio.Nursery | None = field(init=False, default=None)
@@ -88,6 +93,10 @@ class KeptLogins:
                     login.lifetime.cancel()
 
     async def _take_idle(self, node: str, key: KeyPair, parameters: object) -> tuple[_Login, Session] | None:
+        """Take an idle login with these parameters from the pool, and test that it still works.
+
+        Returns None if there is none or the test fails. A failed test also discards the node's other logins.
+        """
         for login in self._logins:
             session, is_same = login.idle_session, (login.node, login.parameters) == (node, parameters)
             if session is not None and is_same and not login.lifetime.cancel_called:
@@ -108,6 +117,7 @@ class KeptLogins:
     async def _open(
         self, nursery: trio.Nursery, node: str, parameters: object, log_in: LogIn
     ) -> tuple[_Login, Session]:
+        """Log in, add the login to the pool, and start the task that closes it later."""
         login = _Login(node, parameters, trio.current_time() + REUSE_SECONDS)
         self._logins.append(login)  # `forget` also applies to a login that is under way.
         try:
@@ -119,6 +129,7 @@ class KeptLogins:
         return login, session
 
     async def _close_at_end(self, login: _Login) -> None:
+        """Wait until the login expires or is cancelled, then close it and remove it from the pool."""
         try:
             async with login.connection:
                 with login.lifetime:

@@ -57,12 +57,14 @@ done
 
 
 async def remove_and_verify(context: OperationContext, ssh: HostSsh) -> None:
-    """Repeated until both are done, also after a restart of the host. The caller sets the deadline.
+    """Remove the temporary key from the host, and verify that the host refuses it.
 
-    Raises `JoinFailed` if the key cannot be removed.
+    It retries until both are done, also after a reboot of the host. The caller sets the deadline. Raises
+    `JoinFailed` if the key cannot be removed.
     """
 
     async def remove(session: Session) -> None:
+        """Remove the key from the host's files. Raises `JoinFailed` unless it is verifiably gone."""
         await session.run(remove_key_command(ssh.key.body))
         found = await session.run(find_key_command(ssh.key.body))
         if found.exit_status != 0:
@@ -74,6 +76,7 @@ async def remove_and_verify(context: OperationContext, ssh: HostSsh) -> None:
             )
 
     async def log_in(session: Session) -> None:
+        """Raise `JoinFailed`, because a login with the removed key has succeeded."""
         raise JoinFailed(f"{context.operation.hostname} is ready, but still accepts provd's temporary key")
 
     ssh = evolve(ssh, key_expires=None)  # an expired key is no problem here
@@ -86,7 +89,8 @@ async def remove_and_verify(context: OperationContext, ssh: HostSsh) -> None:
 
 
 def remove_key_command(key_body: str) -> str:
-    """Remove the key from all files of the node. Exit status 1: a file could not be changed.
+    """Return the command that removes a key from all of root's key files. It exits with 1 if one cannot be
+    changed.
 
     `key_body` is the base64 part of the public key. Raises `Invalid`.
     """
@@ -94,11 +98,12 @@ def remove_key_command(key_body: str) -> str:
 
 
 def find_key_command(key_body: str) -> str:
-    """Print every file that contains the key or is unreadable."""
+    """Return the command that prints each of root's key files that contains the key or is unreadable."""
     return shell(_FIND_KEY, _key(key_body))
 
 
 def _key(body: str) -> str:
+    """Return `body` if it looks like the base64 part of a public key. Raises `Invalid` otherwise."""
     if _KEY_BODY.fullmatch(body) is None:
         raise Invalid("this is not the base64 body of a public key", "key_body")
     return body

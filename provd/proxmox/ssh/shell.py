@@ -7,5 +7,8 @@ from shlex import quote
 
 
 def shell(script: str, *values: str) -> str:
-    """`values` become $1, $2, … of `script`. The login shell only needs to support quotes, not POSIX."""
+    """Return a quoted command line that runs `script` with `sh -c`, and `values` as $1, $2, …
+
+    The login shell only needs to support quotes, not POSIX.
+    """
     return " ".join(["sh", "-c", quote(script), "provd", *map(quote, values)])

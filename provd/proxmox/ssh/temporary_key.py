@@ -27,6 +27,7 @@ KEY_IS_LOST = (
     "If the key is lost, stop provd and run `provd backup FILE` and `provd restore FILE`, "
     "which pause all operations"
 )
+"""The advice for an operation whose key cannot be decrypted."""
 
 
 class TemporaryKeys:
@@ -37,14 +38,17 @@ class TemporaryKeys:
         self._seal = seal
 
     def create(self, change: Change, operation: Operation, seed: bytes = b"") -> None:
-        """`seed` is that of a key which the new system has already."""
+        """Generate the operation's SSH key and store it encrypted.
+
+        `seed` is that of a key which the new system has already.
+        """
         comment = _comment(operation.id)
         key = KeyPair(seed, comment) if seed else KeyPair.generate(comment)
         sealed = self._seal.seal(key.seed, _seal_context(operation.id))
         operations.keep_key(change.db, operation.id, SealedKey(public_line=key.public_line, sealed=sealed))
 
     def check_all(self, store: Store) -> None:
-        """Raises `ConfigError` if running operations were started with another sealing key."""
+        """Raise `ConfigError` if a running operation's key is encrypted with another database key."""
         for operation in store.read(operations.active):
             sealed = store.read(partial(operations.key, operation_id=operation.id))
             if sealed is None or operation.paused or operation.cleaning_up:
@@ -58,26 +62,32 @@ class TemporaryKeys:
                 ) from exc
 
     def check(self, context: OperationContext) -> None:
-        """Raises `StoreError` if the sealing key was lost, because the host is inaccessible then."""
+        """Raise `StoreError` if the operation's key cannot be decrypted, because the host is inaccessible
+        then.
+        """
         sealed = context.fleet.store.read(lambda db: operations.key(db, context.operation.id))
         if sealed is not None:
             self._seal.open(sealed.sealed, _seal_context(context.operation.id))
 
     def ssh(self, context: OperationContext) -> HostSsh:
-        """SSH with the operation's own key, or with that of the failed rebuild that a rejoin continues.
+        """Return SSH access to the operation's host with its temporary key.
 
-        Raises `SshFailed` if the host has not called home yet.
+        A rejoin uses the key of the failed rebuild that it continues. Raises `SshFailed` if the host has not
+        called home yet.
         """
         host_keys = context.fleet.store.read(lambda db: hosts.host_keys(db, context.host_id))
         return self._ssh(context, context.host.ip, self._section.port, host_keys)
 
     def ssh_to(self, context: OperationContext, system: ManualInstall) -> HostSsh:
-        """While it has the address and the port of its installation."""
+        """Return SSH access to a manually installed system, at the address and port of its installation."""
         return self._ssh(context, system.ip, system.ssh_port, system.host_keys)
 
     def _ssh(
         self, context: OperationContext, address: IPAddress | None, port: int, host_keys: tuple[str, ...]
     ) -> HostSsh:
+        """Return SSH access to this address with the operation's key, or with that of the rebuild that it
+        continues. Raises `SshFailed` if the address, the key or the host keys are missing.
+        """
         host, read = context.host, context.fleet.store.read
         owner, sealed = context.operation.id, read(lambda db: operations.key(db, context.operation.id))
         if sealed is None and (retry := read(lambda db: rejoins.of(db, host.id, now()))) is not None:
@@ -97,7 +107,7 @@ class TemporaryKeys:
         )
 
     def expiry(self, context: OperationContext) -> datetime | None:
-        """When the host stops accepting the key. None: provd has removed it."""
+        """Return when the host stops accepting the temporary key, or None if provd has removed it."""
         operation = context.operation
 
         def read(db: Db) -> datetime | None:
@@ -110,20 +120,28 @@ class TemporaryKeys:
 
 
 def add_key_command(key: KeyPair, at: datetime) -> str:
+    """Return the command that lets root log in with `key` for `KEY_LIVES`.
+
+    That counts from `at`, or from the host's own time if it is later.
+    """
     script = files(__package__).joinpath("temporary_key.sh").read_text()
     return shell(script, key.public_line, str(int(at.timestamp())), str(int(KEY_LIVES.total_seconds())))
 
 
 def key_expiry(db: Db, operation: Operation) -> datetime:
-    """When the key expires, counted from the answer file: a rebuild can wait for days before that."""
+    """Return when the operation's key expires.
+
+    That counts from the answer file, because a rebuild can wait for days before that.
+    """
     answer = operations.answer(db, operation.id)
     return (answer.at if answer is not None else operation.started_at) + KEY_LIVES
 
 
 def _comment(operation_id: OperationId) -> str:
+    """Return the comment of an operation's SSH key."""
     return f"provd-operation-{operation_id}"
 
 
 def _seal_context(operation_id: OperationId) -> str:
-    """The encrypted key is valid for this operation only."""
+    """Return the encryption context that makes a stored key valid for this operation only."""
     return f"operations/{operation_id}/key"
