@@ -177,10 +177,8 @@ class ClusterAccess:
         already.
         """
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
-        row, former = (
-            CreatedCluster(name=name, first_host=first_host, sealed_key=sealed),
-            created_cluster.get(db),
-        )
+        row = CreatedCluster(name=name, first_host=first_host, sealed_key=sealed)
+        former = created_cluster.get(db)
         if former is not None and former.exists and former.name == name:  # It only gets new credentials.
             row = evolve(row, no_subscription=former.no_subscription)
         created_cluster.put(db, row)

@@ -198,7 +198,8 @@ class ClusterConnection:
                 continue
             # The second login is only for nodes that refused the first one.
             refused = (candidate.address, candidate.fingerprint) in self._refused
-            if len(logins) == 1 or refused is not (login is logins[0]):
+            is_applicable = not refused if login is logins[0] else refused
+            if len(logins) == 1 or is_applicable:
                 yield login, candidate
 
     def _logins_for(self, password: Secret | None) -> Sequence[Secret | ApiToken]:

@@ -137,7 +137,8 @@ class KnownNodes:
         seen: list[KnownNode] = []
         for node in status.nodes:
             old = known.get(node.name.lower())
-            address = str(node.ip) if node.ip is not None else old.address if old is not None else None
+            old_address = old.address if old is not None else None
+            address = str(node.ip) if node.ip is not None else old_address
             if node.name.lower() == configured and (
                 candidate.configured or not await self._has_moved(node, ours, fingerprints.get(node.name))
             ):

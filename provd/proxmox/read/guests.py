@@ -188,21 +188,25 @@ async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequ
     """
     output = await output_of(run, shell(PLACEHOLDER + _GUESTS, node, *map(str, others)))
     found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf(\.restoring)? (\d+ \d+) (.*)$", output)
+    with_own_file = {vmid for _, _, vmid, aside, _, _ in found if not aside}
     guests = [
         StoredGuest(
             vmid=int(vmid),
             kind="lxc" if directory == "lxc" else "qemu",
             node=owner,
-            config=GuestConfig.parse(
-                re.sub(r"(?=\t\[)|$", "\tlock: create", text, count=1) if aside else text
-            ),
+            config=GuestConfig.parse(_with_create_lock(text) if aside else text),
             is_set_aside=bool(aside),
             checksum=checksum,
         )
         for owner, directory, vmid, aside, checksum, text in found
-        if not aside or not any(other[2:4] == (vmid, "") for other in found)
+        if not aside or vmid not in with_own_file
     ]
     return sorted(guests, key=lambda guest: guest.vmid)
+
+
+def _with_create_lock(config: str) -> str:
+    """Add `lock: create` to a configuration with tabs for line ends, in front of its first section."""
+    return re.sub(r"(?=\t\[)|$", "\tlock: create", config, count=1)
 
 
 async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:

@@ -121,7 +121,10 @@ def _unhealthy(status: str, system: Sequence[Disk]) -> tuple[str, ...]:
     bad: set[Disk] = set()
     for disk, state, errors in _pool_rows(status, system):
         if state not in ("ONLINE", "AVAIL", "INUSE") or set(errors.split()) - {"0"}:
-            bad.update([disk] if disk else () if state in ("UNAVAIL", "REMOVED") else system)
+            if disk:
+                bad.add(disk)
+            elif state not in ("UNAVAIL", "REMOVED"):
+                bad.update(system)
     return tuple(disk.device for disk in system if disk in bad)
 
 

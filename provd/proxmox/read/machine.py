@@ -129,7 +129,8 @@ def parse_description(output: str) -> Machine:
     root, place = firmware.get("ROOT", ""), firmware.get("BACKUPS_ON", "")
     root_pool = root.partition("/")[0]
     same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
-    erased = place in (root, "") or same_group or (root_pool and place.partition("/")[0] == root_pool)
+    same_pool = root_pool and place.partition("/")[0] == root_pool
+    erased = place in (root, "") or same_group or same_pool
     if erased and "UNCOUNTED" in firmware:  # Backups on a share or a data disk need no count.
         firmware["UNREAD"] = firmware["UNCOUNTED"]
     if failed := _failed_programs(firmware, devices):

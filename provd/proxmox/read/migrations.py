@@ -291,7 +291,8 @@ def _machine(
     devices = [name for name in reply.local_resources if name not in mapped]
     fixed = [name for name in devices if name not in _ONLY_LIVE]
     not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
-    obstacles, reasons = [], [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
+    obstacles = []
+    reasons = [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
     if reply.running and fixed:
         obstacles.append(f"it uses {', '.join(fixed)} of {guest.node} while it runs")
     for disk in reply.local_disks:
