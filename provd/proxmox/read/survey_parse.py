@@ -1,6 +1,6 @@
 """Parses the API responses for a survey. Raises `ClusterFailed` for invalid ones.
 
-Fields are those of pve-manager and pve-ha-manager 8.1 to 9.2. `asked` is the member and the path of the
+Fields are those of pve-manager and pve-ha-manager 8.1 to 9.2. `asked` is the node and the path of the
 request, for messages.
 """
 
@@ -26,7 +26,7 @@ from provd.domain.cluster.cluster import (
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.proxmox.api.client import ClusterStatus, ConfigNode
-from provd.proxmox.api.responses import parse, parse_line, rows, unexpected
+from provd.proxmox.api.responses import parse, parse_line, parse_rows, rows, unexpected
 
 SHARED = frozenset(
     {"nfs", "cifs", "glusterfs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "pbs", "esxi"}
@@ -44,6 +44,8 @@ OWN_CERTIFICATE, CLUSTER_CERTIFICATE = "pveproxy-ssl.pem", "pve-ssl.pem"
 
 @frozen(kw_only=True)
 class NodeRow:
+    """A row of `/cluster/resources?type=node`."""
+
     node: str
     status: str = "unknown"
     maxmem: int = 0
@@ -55,7 +57,7 @@ class NodeRow:
 
 @frozen(kw_only=True)
 class DiskRow:
-    """`unknown` for what udev does not know."""
+    """A row of `/nodes/N/disks/list`. A value that udev does not know is `unknown`."""
 
     devpath: str
     model: str = ""
@@ -102,6 +104,8 @@ class GroupRow:
 
 @frozen(kw_only=True)
 class JobRow:
+    """A row of `/cluster/replication`."""
+
     id: str
     guest: int
     source: str = ""
@@ -110,7 +114,10 @@ class JobRow:
     remove_job: str = ""
 
     def job(self, home: str) -> ReplicationJob:
-        """`home` is the node of the guest. If HA has recovered it on the target, the job turns around."""
+        """Return the job as it runs from `home`, the node of its guest.
+
+        If HA has recovered the guest on the target, the job runs in the opposite direction.
+        """
         return ReplicationJob(
             id=self.id,
             guest=self.guest,
@@ -129,7 +136,10 @@ class JobStatusRow:
 
 
 def _content_dirs(value: object) -> str:
-    """Return `backup=own,iso=cds`. Most releases send an object here, although their schema says text."""
+    """Return a storage's `content-dirs` as text like `backup=own,iso=cds`.
+
+    Most releases send an object here, although their schema says text.
+    """
     if isinstance(value, dict):
         value = ",".join(f"{content}={directory}" for content, directory in value.items())
     return parse_line(value, str)
@@ -139,16 +149,18 @@ ContentDirs = Annotated[str, _content_dirs]
 
 
 @frozen(kw_only=True)
-class StorageRow:
+class StorageSettings:
+    """The keys of a row of `/storage` that provd reads both through the API and over SSH."""
+
     storage: str
-    type: str
+    type: str = ""
     nodes: str = ""
-    shared: bool = False
-    disable: bool = False
+    shared: int = 0
+    disable: int = 0
     content: str = ""
     server: str = ""
     server2: str = ""
-    """It takes over when `server` fails."""
+    """The server that takes over when `server` fails."""
     portal: str = ""
     export: str = ""
     share: str = ""
@@ -160,14 +172,18 @@ class StorageRow:
     content_dirs: ContentDirs = ""
 
     def parsed(self) -> Storage:
+        """Convert the row to a `Storage`. It is shared if it has the flag or a type in `SHARED`.
+
+        A storage with a second server gets no `server`, because it does not depend on one alone.
+        """
         portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal)
         share, datastore = self.share and f"smb:{self.share}", self.datastore and f"pbs:{self.datastore}"
         return Storage(
             id=self.storage,
             kind=self.type,
             nodes=_listed(self.nodes),
-            shared=self.shared or self.type in SHARED,
-            disabled=self.disable,
+            shared=bool(self.shared) or self.type in SHARED,
+            disabled=bool(self.disable),
             content=_listed(self.content),
             server="" if self.server2 else (self.server or portal).strip("[]"),
             export=self.export or share or datastore,
@@ -176,6 +192,15 @@ class StorageRow:
             path=self.path.rstrip("/"),
             directories=dict(re.findall(r"(\w+)=/?([^,]+)", self.content_dirs)),
         )
+
+
+@frozen(kw_only=True)
+class StorageRow(StorageSettings):
+    """A row of `/storage` in a survey. It must have a type, and its flags must be 0 or 1."""
+
+    type: str
+    shared: bool = False
+    disable: bool = False
 
 
 @frozen(kw_only=True)
@@ -207,7 +232,7 @@ class KernelRow:
 def parse_cluster(
     status: ClusterStatus, configured: Sequence[ConfigNode], qdevice: tuple[int, bool]
 ) -> Cluster | None:
-    """Combines the online status with the configured votes and links. None without a cluster."""
+    """Combine the online status with the configured votes and links. Returns None without a cluster."""
     if status.name is None:
         return None
     if not configured:
@@ -231,17 +256,22 @@ def parse_cluster(
 
 
 def _node(config: ConfigNode, online: bool, ip: IPAddress | None) -> Node:
+    """Build a `Node` from its entry in corosync.conf.
+
+    Without `ip`, it gets the IP address of link 0, if any.
+    """
     return Node(
         name=config.name,
         nodeid=config.nodeid,
         votes=config.quorum_votes,
         online=online,
-        address=ip or _literal(config.ring0_addr or ""),
+        address=ip or _as_ip_address(config.ring0_addr or ""),
         links=dict(config.links),
     )
 
 
-def _literal(address: str) -> IPAddress | None:
+def _as_ip_address(address: str) -> IPAddress | None:
+    """Return the text as an IP address, or None if it is something else, such as a host name."""
     try:
         return ip_address(address)
     except ValueError:
@@ -249,7 +279,7 @@ def _literal(address: str) -> IPAddress | None:
 
 
 def parse_qdevice(data: object, nodes: int, asked: str) -> tuple[int, bool]:
-    """The votes of the QDevice, and whether it is connected.
+    """Return the votes of the QDevice, and whether it is connected. Without a QDevice, that is 0 and True.
 
     The API does not report the votes: `pvecm qdevice setup` assigns one for an even number of nodes
     (ffsplit), and the number of nodes minus one for an odd number (lms).
@@ -280,7 +310,7 @@ def is_complete_list(data: object, privilege: str, path: str, asked: str) -> boo
 
 def parse_guests(data: object, asked: str) -> tuple[Guest, ...]:
     """Parse `/cluster/resources?type=vm`."""
-    found = [parse(GuestRow, row, asked) for row in rows(data, asked)]
+    found = parse_rows(GuestRow, data, asked)
     return tuple(
         Guest(
             vmid=row.vmid,
@@ -296,18 +326,17 @@ def parse_guests(data: object, asked: str) -> tuple[Guest, ...]:
 
 def parse_online_nodes(data: object, asked: str) -> tuple[NodeRow, ...]:
     """Parse `/cluster/resources?type=node`."""
-    found = (parse(NodeRow, row, asked) for row in rows(data, asked))
-    return tuple(row for row in found if row.status == "online")
+    return tuple(row for row in parse_rows(NodeRow, data, asked) if row.status == "online")
 
 
 def parse_machine(data: object, asked: str) -> str:
-    """`uname -m`, from `/nodes/{node}/status`."""
+    """Return a node's architecture, as `uname -m` prints it, from `/nodes/{node}/status`."""
     return parse(KernelRow, data.get("current-kernel") if isinstance(data, dict) else None, asked).machine
 
 
 def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
     """Parse `/nodes/{node}/disks/list`."""
-    found = (parse(DiskRow, row, asked) for row in rows(data, asked))
+    found = parse_rows(DiskRow, data, asked)
     return tuple(
         Disk(
             device=row.devpath,
@@ -320,7 +349,10 @@ def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
 
 
 def ha_rows(data: object, asked: str) -> list[dict[str, Any]]:
-    """The rows of `/cluster/ha/status/current`. One without a type could be a service."""
+    """Return the rows of `/cluster/ha/status/current`.
+
+    A row without a type is an error: it could be a service.
+    """
     found = rows(data, asked)
     if not all(row.get("type") for row in found):
         raise unexpected(asked, "a row without a type")
@@ -334,13 +366,18 @@ def parse_ha_services(data: object, asked: str) -> tuple[HaService, ...]:
 
 
 def _state(row: ServiceRow) -> str:
-    """While HA is disarmed, it shows the same state for all services."""
+    """Return the state of an HA service, or its requested state if that is off and HA is disarmed.
+
+    While HA is disarmed, it shows the same state for all services.
+    """
     is_off = row.state in ("freeze", "ignore") and row.request_state in ("stopped", "disabled", "ignored")
     return row.request_state if is_off else row.state
 
 
 def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
-    """Nodes in maintenance mode, or with a request for it, from `/cluster/ha/status/manager_status`."""
+    """Return the nodes in maintenance mode, or with a request for it, from
+    `/cluster/ha/status/manager_status`.
+    """
     manager = _mapping(_mapping(data, asked).get("manager_status") or {}, asked)
     states = _mapping(manager.get("node_status") or {}, asked)
     requests = _mapping(manager.get("node_request") or {}, asked)
@@ -351,8 +388,8 @@ def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:
 
 
 def parse_ha_rules(data: object, asked: str) -> tuple[HaRule, ...]:
-    """Rules with nodes, from `/cluster/ha/rules` (PVE 9)."""
-    found = [parse(RuleRow, row, asked) for row in rows(data, asked)]
+    """Return the rules that name nodes, from `/cluster/ha/rules` (PVE 9)."""
+    found = parse_rows(RuleRow, data, asked)
     if any(row.type == "node-affinity" and not row.nodes for row in found):
         raise unexpected(asked, "a node affinity rule without nodes")
     return tuple(
@@ -371,7 +408,7 @@ def parse_ha_rules(data: object, asked: str) -> tuple[HaRule, ...]:
 
 def parse_ha_groups(data: object, asked: str) -> tuple[HaRule, ...]:
     """Parse `/cluster/ha/groups` (PVE 8)."""
-    found = [parse(GroupRow, row, asked) for row in rows(data, asked)]
+    found = parse_rows(GroupRow, data, asked)
     return tuple(
         HaRule(id=row.group, kind="group", nodes=_without_priorities(row.nodes), written=row.nodes)
         for row in found
@@ -379,21 +416,19 @@ def parse_ha_groups(data: object, asked: str) -> tuple[HaRule, ...]:
 
 
 def _without_priorities(nodes: str) -> tuple[str, ...]:
-    """The node names in a value like `pve1:2,pve2`."""
+    """Return the node names in a value like `pve1:2,pve2`."""
     return tuple(name.partition(":")[0] for name in _listed(nodes))
 
 
 def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tuple[ReplicationJob, ...]:
     """Parse `/cluster/replication`."""
     homes = {guest.vmid: guest.node for guest in guests}
-    found = [parse(JobRow, row, asked) for row in rows(data, asked)]
-    return tuple(row.job(homes.get(row.guest, row.source)) for row in found)
+    return tuple(row.job(homes.get(row.guest, row.source)) for row in parse_rows(JobRow, data, asked))
 
 
 def parse_jobs_without_run(data: object, asked: str) -> dict[str, bool]:
-    """Parse `/nodes/NODE/replication`."""
-    found = (parse(JobStatusRow, row, asked) for row in rows(data, asked))
-    return {row.id: bool(row.pid) for row in found if not row.last_sync}
+    """Return the jobs in `/nodes/NODE/replication` that have never synced, each with whether it runs now."""
+    return {row.id: bool(row.pid) for row in parse_rows(JobStatusRow, data, asked) if not row.last_sync}
 
 
 def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
@@ -403,8 +438,11 @@ def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
 
 
 def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task, ...]:
-    """Parse `/cluster/tasks`. It keeps the last list of a node that has gone offline."""
-    found = (parse(TaskRow, row, asked) for row in rows(data, asked))
+    """Return the running tasks of the `online` nodes from `/cluster/tasks`, except consoles.
+
+    The API keeps the last list of a node that has gone offline.
+    """
+    found = parse_rows(TaskRow, data, asked)
     return tuple(
         Task(node=row.node, kind=row.type, subject=row.id)
         for row in found
@@ -413,7 +451,7 @@ def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task
 
 
 def parse_ceph_nodes(data: object, asked: str) -> frozenset[str]:
-    """The nodes with Ceph daemons, from `/cluster/ceph/metadata`."""
+    """Return the nodes with Ceph daemons, from `/cluster/ceph/metadata`."""
     metadata = _mapping(data, asked)
     if not metadata.get("mon"):
         raise unexpected(asked, "no monitor")
@@ -422,16 +460,19 @@ def parse_ceph_nodes(data: object, asked: str) -> frozenset[str]:
 
 
 def _ceph_hosts(data: object, asked: str) -> Iterator[str]:
-    """A service that Ceph has not heard from has its host only in its key, `NAME@HOST`."""
-    services = [("", one) for one in data] if isinstance(data, list) else _mapping(data, asked).items()
+    """Yield the short host name of each Ceph service in `data`.
+
+    A service that Ceph has not heard from has its host only in its key, `NAME@HOST`.
+    """
+    services = [("", entry) for entry in data] if isinstance(data, list) else _mapping(data, asked).items()
     for key, service in services:
         if host := _mapping(service, asked).get("hostname") or key.partition("@")[2]:
             yield parse(str, host, asked).partition(".")[0]
 
 
 def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | None]:
-    """Fingerprint and end date of the API certificate, from `/nodes/N/certificates/info`."""
-    files = {row.filename: row for row in (parse(CertificateRow, each, asked) for each in rows(data, asked))}
+    """Return the fingerprint and expiry date of the API certificate, from `/nodes/N/certificates/info`."""
+    files = {row.filename: row for row in parse_rows(CertificateRow, data, asked)}
     served = files.get(OWN_CERTIFICATE) or files.get(CLUSTER_CERTIFICATE)
     if served is None:
         raise unexpected(asked, "no API certificate")
@@ -439,6 +480,7 @@ def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | 
 
 
 def _moment(seconds: int | None, asked: str) -> datetime | None:
+    """Convert a Unix time to UTC, and keep None. Raises `ClusterFailed` if it is out of range."""
     try:
         return None if seconds is None else datetime.fromtimestamp(seconds, UTC)
     except (ValueError, OverflowError, OSError) as exc:
@@ -446,10 +488,12 @@ def _moment(seconds: int | None, asked: str) -> datetime | None:
 
 
 def _listed(text: str) -> tuple[str, ...]:
+    """Split a list at white space, commas and semicolons."""
     return tuple(re.findall(r"[^\s,;]+", text))
 
 
 def _mapping(data: object, asked: str) -> Mapping[str, Any]:
+    """Return `data` if it is a JSON object. Raises `ClusterFailed` otherwise."""
     if not isinstance(data, dict):
         raise unexpected(asked, "no object")
     return data
