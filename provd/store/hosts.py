@@ -12,9 +12,9 @@ from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import TEST_MACHINE, Host, HostId, HostOptions, IPAddress, Mac, Sighting
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.layout import Layout
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
 from provd.store.host_options import options_from_json, options_to_json
+from provd.store.json_columns import from_json, to_json
 
 ALL = -1
 """No limit (SQLite)."""
@@ -309,5 +309,5 @@ def _host(row: sqlite3.Row) -> Host:
         armed_until=optional_moment(row["armed_until"]),
         address_used_at=optional_moment(row["address_used_at"]),
         protected=row["protected"],
-        layout=PARSER.structure(json.loads(row["layout"]), Layout) if row["layout"] else None,
+        layout=from_json(row["layout"], Layout) if row["layout"] else None,
     )

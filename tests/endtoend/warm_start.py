@@ -13,7 +13,7 @@ from provd.config import yaml_file
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypesFile
 from provd.domain.baremetal.hardware import Hardware
-from provd.store.baremetal import hardware
+from provd.store import json_columns
 from provd.web.app import create_app
 from provd.web.rendering import environment
 from tests.web.shared_routes import SharedRoutes
@@ -27,7 +27,7 @@ for name in environment().list_templates():
 for kind in (Config, ServerTypesFile):
     yaml_file.PARSER.get_structure_hook(kind)
 answer_schema.PARSER.get_structure_hook(answer_schema.Answer)
-hardware.PARSER.get_structure_hook(Hardware)
+json_columns.PARSER.get_structure_hook(Hardware)
 
 gc.collect()
 gc.freeze()

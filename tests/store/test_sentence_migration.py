@@ -14,8 +14,8 @@ from provd.domain.updates.versions import Lag
 from provd.proxmox.read.machine import Machine
 from provd.store import hosts, unfinished_steps
 from provd.store.admin import self_backup
-from provd.store.baremetal import hardware, records
 from provd.store.database import migrate, migrations, now, timestamp
+from provd.store.json_columns import from_json, to_json
 from provd.store.updates import pending, version_lags
 from provd.web.provisioning.system_disks import inspected_disk_view
 
@@ -123,9 +123,8 @@ def test_the_stored_words_about_disks_become_fields(words, held):
         (NewSystem(volume=held), {"volume": words}),
         (Machine(Identity(), {"a": (held,)}), {"identity": {}, "contents": {"a": [words]}}),
     ):
-        for stored in (old, json.loads(hardware.to_json(value))):
-            assert hardware.PARSER.structure(stored, type(value)) == value
-            assert records.load(json.dumps(stored), type(value)) == value
+        for stored in (old, json.loads(to_json(value))):
+            assert from_json(json.dumps(stored), type(value)) == value
     assert inspected_disk_view(disk, "", selected=False)["contents"] == (words,)
 
 

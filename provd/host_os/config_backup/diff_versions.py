@@ -16,7 +16,7 @@ from provd.host_os.restore import network
 from provd.host_os.restore.apt.packages import installed
 from provd.host_os.restore.preview import shown
 from provd.proxmox.read.machine import Machine
-from provd.store.baremetal.hardware import PARSER, to_json
+from provd.store.json_columns import PARSER, to_json
 
 ROOT_KEY = "root/.ssh/id_rsa.pub"
 

@@ -1,12 +1,10 @@
 """The disks that each rebuild may erase."""
 
-import json
-
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import HostId, OperationId
 from provd.store import operations
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, selection: DiskSelection) -> None:
@@ -19,7 +17,7 @@ def put(db: Db, operation_id: OperationId, selection: DiskSelection) -> None:
 def find(db: Db, operation_id: OperationId) -> DiskSelection | None:
     """None: the operation installs nothing, or provd 0.4.7 or older has started it."""
     row = db.execute("SELECT record FROM disk_selections WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["record"]), DiskSelection) if row is not None else None
+    return from_json(row["record"], DiskSelection) if row is not None else None
 
 
 def of_host(db: Db, host_id: HostId) -> DiskSelection | None:

@@ -1,11 +1,9 @@
 """The network that the checks of an operation have chosen for the first boot."""
 
-import json
-
 from provd.domain.hosts import OperationId
 from provd.domain.provisioning.first_network import FirstNetwork
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, network: FirstNetwork) -> None:
@@ -15,4 +13,4 @@ def put(db: Db, operation_id: OperationId, network: FirstNetwork) -> None:
 
 def of(db: Db, operation_id: OperationId) -> FirstNetwork | None:
     row = db.execute("SELECT network FROM first_networks WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["network"]), FirstNetwork) if row else None
+    return from_json(row["network"], FirstNetwork) if row else None

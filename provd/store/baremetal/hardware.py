@@ -1,21 +1,15 @@
 """The last hardware report of each host, and its earlier hardware."""
 
-import json
 from collections.abc import Callable
 from datetime import datetime
 
-import attrs
-from attrs import AttrsInstance, evolve, frozen
+from attrs import evolve, frozen
 
 from provd.domain.baremetal.hardware import Hardware, differences
-from provd.domain.disks.contents import Content
-from provd.domain.hosts import HostId, Mac
-from provd.domain.text.input_parser import new_parser
-from provd.store.baremetal.disk_contents import parse_content
+from provd.domain.hosts import HostId
 from provd.store.database import Db, moment, timestamp
+from provd.store.json_columns import from_json, to_json
 
-PARSER = new_parser(strict=False)
-PARSER.register_structure_hook(Content, parse_content)
 HISTORY_KEPT = 20
 """Entries per host."""
 
@@ -31,7 +25,7 @@ def get(db: Db, host_id: HostId) -> Reported | None:
     row = db.execute("SELECT report, reported_at FROM hardware WHERE host_id = ?", (host_id,)).fetchone()
     if row is None:
         return None
-    return Reported(PARSER.structure(json.loads(row["report"]), Hardware), moment(row["reported_at"]))
+    return Reported(from_json(row["report"], Hardware), moment(row["reported_at"]))
 
 
 def keep(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
@@ -65,7 +59,7 @@ def history(db: Db, host_id: HostId) -> list[Entry]:
     rows = db.execute("SELECT * FROM hardware_history WHERE host_id = ? ORDER BY id DESC", (host_id,))
     return [
         Entry(
-            hardware=PARSER.structure(json.loads(row["report"]), Hardware),
+            hardware=from_json(row["report"], Hardware),
             first_at=moment(row["first_at"]),
             last_at=moment(row["last_at"]),
         )
@@ -105,13 +99,3 @@ def _write(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
            DO UPDATE SET reported_at = excluded.reported_at, report = excluded.report""",
         (host_id, timestamp(at), to_json(hardware)),
     )
-
-
-def to_json(value: AttrsInstance) -> str:
-    """`PARSER` reads it."""
-    document = attrs.asdict(value, value_serializer=lambda _, __, inner: _plain(inner))
-    return json.dumps(document, ensure_ascii=False)
-
-
-def _plain(value: object) -> object:
-    return str(value) if isinstance(value, Mac) else value

@@ -1,6 +1,5 @@
 """The identity of each host's machine."""
 
-import json
 import sqlite3
 from collections.abc import Callable, Iterator
 
@@ -8,8 +7,8 @@ from provd.domain.baremetal.identity import HostIdentity, Identity, Question
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.store import hosts
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 Waiting = tuple[Host, Question, Identity, Identity | None]
 """A host, the question, the machine that it is about, and the known machine."""
@@ -79,7 +78,7 @@ def _text(identity: Identity | None) -> str | None:
 
 def _identity(row: sqlite3.Row) -> HostIdentity:
     def parsed(text: str | None) -> Identity | None:
-        return PARSER.structure(json.loads(text), Identity) if text is not None else None
+        return from_json(text, Identity) if text is not None else None
 
     return HostIdentity(
         known=parsed(row["known"]),

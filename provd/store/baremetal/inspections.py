@@ -4,21 +4,21 @@ from provd.domain.baremetal.inspection import Inspection
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Operation
 from provd.store import operations
-from provd.store.baremetal import records
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, inspection: Inspection) -> None:
     db.execute(
         "INSERT OR REPLACE INTO inspections (operation_id, record) VALUES (?, ?)",
-        (operation_id, records.dump(inspection)),
+        (operation_id, to_json(inspection)),
     )
 
 
 def find(db: Db, operation_id: OperationId) -> Inspection | None:
     """None: it is another kind of operation."""
     row = db.execute("SELECT record FROM inspections WHERE operation_id = ?", (operation_id,)).fetchone()
-    return records.load(row["record"], Inspection) if row is not None else None
+    return from_json(row["record"], Inspection) if row is not None else None
 
 
 def get(db: Db, operation_id: OperationId) -> Inspection:

@@ -5,8 +5,8 @@ import json
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import BUILDS
 from provd.domain.provisioning.manual_install import ManualInstall
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, system: ManualInstall) -> None:
@@ -16,7 +16,7 @@ def put(db: Db, operation_id: OperationId, system: ManualInstall) -> None:
 
 def of(db: Db, operation_id: OperationId) -> ManualInstall | None:
     row = db.execute("SELECT system FROM hand_installed WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["system"]), ManualInstall) if row else None
+    return from_json(row["system"], ManualInstall) if row else None
 
 
 def last(db: Db, host_id: HostId) -> ManualInstall | None:

@@ -1,14 +1,13 @@
 """The test installations. A row outlives the host of its virtual machine, and the machine itself."""
 
-import json
 import sqlite3
 from datetime import datetime
 
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId, Mac, OperationId
 from provd.domain.provisioning.selftest import Proof, Selftest, SelftestRecord
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db, optional_moment, timestamp
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, test: Selftest) -> None:
@@ -79,8 +78,8 @@ def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> 
 def _record(row: sqlite3.Row) -> SelftestRecord:
     return SelftestRecord(
         operation_id=OperationId(row["operation_id"]),
-        test=PARSER.structure(json.loads(row["test"]), Selftest),
-        proof=PARSER.structure(json.loads(row["proof"]), Proof) if row["proof"] else None,
+        test=from_json(row["test"], Selftest),
+        proof=from_json(row["proof"], Proof) if row["proof"] else None,
         keep_until=optional_moment(row["keep_until"]),
         is_gone=bool(row["is_gone"]),
         note=row["note"],

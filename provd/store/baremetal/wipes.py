@@ -5,21 +5,21 @@ from collections.abc import Callable
 from provd.domain.baremetal.wipe import Wipe
 from provd.domain.hosts import HostId, OperationId
 from provd.store import operations
-from provd.store.baremetal import records
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, wipe: Wipe) -> None:
     db.execute(
         "INSERT OR REPLACE INTO wipes (operation_id, record) VALUES (?, ?)",
-        (operation_id, records.dump(wipe)),
+        (operation_id, to_json(wipe)),
     )
 
 
 def find(db: Db, operation_id: OperationId) -> Wipe | None:
     """None: the operation erases no disks, except for an installation."""
     row = db.execute("SELECT record FROM wipes WHERE operation_id = ?", (operation_id,)).fetchone()
-    return records.load(row["record"], Wipe) if row is not None else None
+    return from_json(row["record"], Wipe) if row is not None else None
 
 
 def get(db: Db, operation_id: OperationId) -> Wipe:

@@ -1,15 +1,12 @@
 """What a node was when an operation or a rollout began."""
 
-import json
-
-from attrs import asdict
-
 from provd.domain.cluster.baseline import Baseline
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.store import hosts
 from provd.store.cluster import nodes
 from provd.store.database import Db
 from provd.store.guests import known_guests
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 _TURN = "host_id = ? AND renewal_id = (SELECT max(id) FROM renewals)"
 
@@ -20,7 +17,7 @@ def put(db: Db, operation_id: OperationId, host: Host) -> None:
 
 def of(db: Db, operation_id: OperationId) -> Baseline:
     row = db.execute("SELECT baseline FROM baselines WHERE operation_id = ?", (operation_id,)).fetchone()
-    return Baseline(**json.loads(row[0])) if row is not None else Baseline()
+    return from_plain_json(row[0], Baseline) if row is not None else Baseline()
 
 
 def put_for_rollout(db: Db, host: Host) -> None:
@@ -36,7 +33,7 @@ def of_rollout(db: Db, host_id: HostId) -> Baseline:
                    AND steps.started_at >= (SELECT started_at FROM renewals WHERE id = turn.renewal_id))""",
         (host_id,),
     ).fetchone()
-    return Baseline(**json.loads(row[0])) if row is not None else Baseline()
+    return from_plain_json(row[0], Baseline) if row is not None else Baseline()
 
 
 def _present(db: Db, host: Host) -> str:
@@ -49,4 +46,4 @@ def _present(db: Db, host: Host) -> str:
         host_keys=(*hosts.host_keys(db, host.id), *member.ssh_host_keys),
         guests=[one.vmid for one in known_guests.everyone(db) if one.node.lower() == host.hostname],
     )
-    return json.dumps(asdict(baseline))
+    return to_plain_json(baseline)

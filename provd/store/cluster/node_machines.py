@@ -10,8 +10,8 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import NodeMachine, Recognized, recognize
 from provd.domain.hosts import Host
 from provd.store.baremetal import identities
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db, moment, timestamp
+from provd.store.json_columns import from_json, to_json
 
 
 def everyone(db: Db) -> list[NodeMachine]:
@@ -20,7 +20,7 @@ def everyone(db: Db) -> list[NodeMachine]:
             name=row["name"],
             cluster=row["cluster"],
             addresses=tuple(json.loads(row["addresses"])),
-            machine=PARSER.structure(json.loads(row["machine"]), Identity),
+            machine=from_json(row["machine"], Identity),
             read_at=moment(row["read_at"]) if row["read_at"] is not None else None,
             former=bool(row["former"]),
         )

@@ -1,18 +1,14 @@
 """The replication jobs that provd has to put back, by guest."""
 
-import json
-
-from attrs import asdict
-
 from provd.domain.recovery.paused_replication import PausedReplication
-from provd.store.baremetal.hardware import PARSER
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_ascii_json
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:
     """Return all records. Whoever dismisses the unfinished step gives up a copy, but not the jobs."""
     rows = db.execute("SELECT * FROM paused_replication ORDER BY vmid")
-    return {row["vmid"]: PARSER.structure(json.loads(row["record"]), PausedReplication) for row in rows}
+    return {row["vmid"]: from_json(row["record"], PausedReplication) for row in rows}
 
 
 def replicas(db: Db) -> frozenset[tuple[str, int]]:
@@ -23,7 +19,7 @@ def replicas(db: Db) -> frozenset[tuple[str, int]]:
 
 def put(db: Db, paused: PausedReplication) -> None:
     query = "INSERT OR REPLACE INTO paused_replication VALUES (?, ?)"
-    db.execute(query, (paused.vmid, json.dumps(asdict(paused))))
+    db.execute(query, (paused.vmid, to_ascii_json(paused)))
 
 
 def forget(db: Db, vmid: int) -> None:

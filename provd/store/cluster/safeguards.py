@@ -1,13 +1,12 @@
 """What must hold before the member of an operation leaves its cluster."""
 
-import json
 from collections.abc import Iterable
 
 from provd.domain.guests.final_backup import FinalBackupPlan
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Safeguards
-from provd.store.baremetal import hardware
 from provd.store.database import Db
+from provd.store.json_columns import from_json, set_from_json, set_to_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
@@ -17,11 +16,19 @@ def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
     db.execute(
         "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests, overridden, given_up, unread,"
         " archive_room, unarchived) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        (operation_id, *flags, overridden, given_up, unread, wanted.archive_room, to_json(wanted.unarchived)),
+        (
+            operation_id,
+            *flags,
+            overridden,
+            given_up,
+            unread,
+            wanted.archive_room,
+            set_to_json(wanted.unarchived),
+        ),
     )
     if wanted.sit_out is not None:
         query = "UPDATE safeguards SET sit_out = ? WHERE operation_id = ?"
-        db.execute(query, (hardware.to_json(wanted.sit_out), operation_id))
+        db.execute(query, (to_json(wanted.sit_out), operation_id))
 
 
 def set_stayed(db: Db, operation_id: OperationId, vmids: Iterable[int]) -> None:
@@ -37,13 +44,11 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
         ceph=bool(row["ceph"]),
         saved_settings=bool(row["saved_settings"]),
         archive_room=row["archive_room"],
-        unarchived=from_json(row["unarchived"]),
+        unarchived=set_from_json(row["unarchived"]),
         no_guests=bool(row["no_guests"]),
         overridden=tuple(row["overridden"].split()),
         given_up=frozenset(map(int, row["given_up"].split())),
-        sit_out=hardware.PARSER.structure(json.loads(row["sit_out"]), FinalBackupPlan)
-        if row["sit_out"]
-        else None,
+        sit_out=from_json(row["sit_out"], FinalBackupPlan) if row["sit_out"] else None,
         unread=tuple(row["unread"].split()) if row["unread"] is not None else None,
         stayed=frozenset(map(int, row["stayed"].split())) if row["stayed"] is not None else None,
     )
@@ -57,11 +62,3 @@ def earlier_ceph_nodes(db: Db, operation_id: OperationId) -> list[str]:
         (operation_id,),
     )
     return [row["hostname"] for row in rows]
-
-
-def to_json(paths: frozenset[str] | None) -> str | None:
-    return None if paths is None else json.dumps(sorted(paths))
-
-
-def from_json(text: str | None) -> frozenset[str] | None:
-    return None if text is None else frozenset(json.loads(text))

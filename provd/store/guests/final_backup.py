@@ -1,6 +1,5 @@
 """The guests of a host that sit out its installation. They outlive an operation, with their leftover."""
 
-import json
 from collections.abc import Iterable
 
 from attrs import evolve
@@ -9,14 +8,14 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.final_backup import BackedUpGuest
 from provd.domain.hosts import HostId
 from provd.store import operations, unfinished_steps
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def of(db: Db, host_id: HostId) -> dict[int, BackedUpGuest]:
     """In the order in which they start."""
     rows = db.execute("SELECT vmid, record FROM sitters WHERE host_id = ? ORDER BY rowid DESC", (host_id,))
-    return {row["vmid"]: PARSER.structure(json.loads(row["record"]), BackedUpGuest) for row in rows}
+    return {row["vmid"]: from_json(row["record"], BackedUpGuest) for row in rows}
 
 
 def vmids(db: Db) -> frozenset[int]:

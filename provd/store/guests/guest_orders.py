@@ -1,6 +1,5 @@
 """The guests of dead members that still need something, and what operators have ordered for them."""
 
-import json
 from collections.abc import Iterable
 from datetime import datetime
 
@@ -8,8 +7,8 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.guest_orders import Finding, GuestOrders, GuestTask
 from provd.domain.hosts import HostId, OperationId
 from provd.store import operations, unfinished_steps
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db, moment, timestamp
+from provd.store.json_columns import from_json, to_json
 
 
 def of(db: Db, host_id: HostId, vmid: int | None = None) -> list[GuestTask]:
@@ -18,7 +17,7 @@ def of(db: Db, host_id: HostId, vmid: int | None = None) -> list[GuestTask]:
     return [
         GuestTask(
             vmid=row["vmid"],
-            finding=PARSER.structure(json.loads(row["finding"]), Finding),
+            finding=from_json(row["finding"], Finding),
             checked_at=moment(row["checked_at"]),
             came_without=tuple(row["came_without"].split()),
             is_provisional=bool(row["provisional"]),
@@ -74,4 +73,4 @@ def put_orders(db: Db, operation_id: OperationId, orders: GuestOrders) -> None:
 
 def orders(db: Db, operation_id: OperationId) -> GuestOrders:
     row = db.execute("SELECT orders FROM guest_orders WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["orders"]), GuestOrders)
+    return from_json(row["orders"], GuestOrders)

@@ -5,14 +5,13 @@ import sqlite3
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-import cattrs
-
 from provd.domain.background_jobs import Record
 from provd.domain.cluster.config_backup import SAVING, ConfigBackup, NodeFacts
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
 from provd.store.database import Db, moment, timestamp
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 KEPT = 5
 """How many snapshots of a host are kept: regular ones, those of rebuilds, and those without files.
@@ -30,7 +29,7 @@ _HAS_FILES = "(tree_id IS NOT NULL OR seal_context IS NOT NULL)"
 def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFacts, at: datetime) -> int:
     cursor = db.execute(
         "INSERT INTO snapshots (host_id, operation_id, taken_at, facts) VALUES (?, ?, ?, ?)",
-        (host_id, operation_id, timestamp(at), _json(facts)),
+        (host_id, operation_id, timestamp(at), to_plain_json(facts)),
     )
     return cursor.lastrowid or 0
 
@@ -73,7 +72,7 @@ def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
 
 
 def set_facts(db: Db, snapshot_id: int, facts: NodeFacts) -> None:
-    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (_json(facts), snapshot_id))
+    db.execute("UPDATE snapshots SET facts = ? WHERE id = ?", (to_plain_json(facts), snapshot_id))
 
 
 def set_missing(db: Db, snapshot_id: int, missing: str) -> None:
@@ -192,7 +191,7 @@ def _snapshot(row: sqlite3.Row) -> ConfigBackup:
         id=row["id"],
         operation_id=row["operation_id"],
         taken_at=moment(row["taken_at"]),
-        facts=cattrs.structure(json.loads(row["facts"]), NodeFacts),
+        facts=from_plain_json(row["facts"], NodeFacts),
         has_archive=bool(row["has_files"]),
         pinned=bool(row["pinned"]),
         missing=row["missing"],
@@ -202,7 +201,3 @@ def _snapshot(row: sqlite3.Row) -> ConfigBackup:
         held=bool(row["held"]),
         damaged=bool(row["damaged"]),
     )
-
-
-def _json(facts: NodeFacts) -> str:
-    return json.dumps(cattrs.unstructure(facts))

@@ -4,12 +4,10 @@ from collections.abc import Collection, Mapping
 from datetime import datetime
 
 from attrs import frozen
-from cattrs.preconf.json import make_converter
 
 from provd.domain.alarms import Alarm
 from provd.store.database import Db, moment, optional_moment, timestamp
-
-_JSON = make_converter()
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 @frozen(kw_only=True)
@@ -54,13 +52,13 @@ def replace_progress(db: Db, targets: Collection[Progress]) -> None:
 
 def alarms(db: Db) -> Mapping[str, Alarm]:
     """By the ID of their concern."""
-    return {row["id"]: _JSON.loads(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
+    return {row["id"]: from_plain_json(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
 
 
 def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
     db.execute("DELETE FROM alarms")
     db.executemany(
-        "INSERT INTO alarms VALUES (?, ?)", [(key, _JSON.dumps(one)) for key, one in standing.items()]
+        "INSERT INTO alarms VALUES (?, ?)", [(key, to_plain_json(one)) for key, one in standing.items()]
     )
 
 

@@ -1,40 +1,29 @@
 """The guests that provd has rescued from each host."""
 
-import json
 from collections.abc import Iterable
-from datetime import datetime
 
-from attrs import AttrsInstance, asdict, evolve
+from attrs import evolve
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.recovery.failback import OldVolume, RescuedGuest, ReturnOrders, Spare
-from provd.store.baremetal.hardware import PARSER
-from provd.store.database import Db, moment, timestamp
-
-_PARSER = PARSER.copy()
-_PARSER.register_structure_hook(datetime, lambda text, _: moment(text))
-
-
-def _json(value: AttrsInstance) -> str:
-    return json.dumps(asdict(value), default=timestamp)
+from provd.store.database import Db
+from provd.store.json_columns import from_json, to_ascii_json
 
 
 def of(db: Db, host_id: HostId) -> dict[int, RescuedGuest]:
     rows = db.execute("SELECT * FROM rescued_guests WHERE host_id = ? ORDER BY vmid", (host_id,))
-    return {row["vmid"]: _PARSER.structure(json.loads(row["record"]), RescuedGuest) for row in rows}
+    return {row["vmid"]: from_json(row["record"], RescuedGuest) for row in rows}
 
 
 def by_host(db: Db, vmid: int) -> dict[HostId, RescuedGuest]:
     """A guest has several records if its target has died too."""
     rows = db.execute("SELECT * FROM rescued_guests WHERE vmid = ?", (vmid,))
-    return {
-        HostId(row["host_id"]): _PARSER.structure(json.loads(row["record"]), RescuedGuest) for row in rows
-    }
+    return {HostId(row["host_id"]): from_json(row["record"], RescuedGuest) for row in rows}
 
 
 def put(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
     query = "INSERT OR REPLACE INTO rescued_guests VALUES (?, ?, ?)"
-    db.execute(query, (host_id, guest.vmid, _json(guest)))
+    db.execute(query, (host_id, guest.vmid, to_ascii_json(guest)))
 
 
 def forget(db: Db, host_id: HostId, vmid: int) -> None:
@@ -49,11 +38,11 @@ def release(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
 
 def spares(db: Db, host_id: HostId) -> list[Spare]:
     rows = db.execute("SELECT record FROM spare_volumes WHERE host_id = ? ORDER BY name", (host_id,))
-    return [_PARSER.structure(json.loads(row["record"]), Spare) for row in rows]
+    return [from_json(row["record"], Spare) for row in rows]
 
 
 def put_spares(db: Db, host_id: HostId, found: Iterable[Spare]) -> None:
-    rows = [(host_id, one.volume.name, _json(one)) for one in found]
+    rows = [(host_id, one.volume.name, to_ascii_json(one)) for one in found]
     db.executemany("INSERT OR REPLACE INTO spare_volumes VALUES (?, ?, ?)", rows)
 
 
@@ -100,9 +89,9 @@ def kept(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
 
 
 def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:
-    db.execute("INSERT INTO return_orders VALUES (?, ?)", (operation_id, _json(orders)))
+    db.execute("INSERT INTO return_orders VALUES (?, ?)", (operation_id, to_ascii_json(orders)))
 
 
 def orders(db: Db, operation_id: OperationId) -> ReturnOrders:
     row = db.execute("SELECT orders FROM return_orders WHERE operation_id = ?", (operation_id,)).fetchone()
-    return _PARSER.structure(json.loads(row["orders"]), ReturnOrders)
+    return from_json(row["orders"], ReturnOrders)

@@ -4,14 +4,12 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from attrs import field, frozen
-from cattrs.preconf.json import make_converter
 
 from provd.domain.recovery.forecast.changes import Known
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.domain.recovery.forecast.result import NodeForecast
 from provd.store.database import Db
-
-_JSON = make_converter()
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 @frozen(kw_only=True)
@@ -34,17 +32,17 @@ def everyone(db: Db) -> dict[str, NodeForecast]:
 def replace_all(db: Db, results: Iterable[NodeForecast]) -> None:
     """A node that is no host is left out."""
     db.execute("DELETE FROM forecasts")
-    rows = [(_JSON.dumps(one), one.node.lower()) for one in results]
+    rows = [(to_plain_json(one), one.node.lower()) for one in results]
     db.executemany("INSERT INTO forecasts SELECT id, ? FROM hosts WHERE hostname = ?", rows)
 
 
 def record(db: Db) -> ForecastRecord:
     row = db.execute("SELECT record FROM forecast_record").fetchone()
-    return _JSON.loads(row["record"], ForecastRecord) if row is not None else ForecastRecord()
+    return from_plain_json(row["record"], ForecastRecord) if row is not None else ForecastRecord()
 
 
 def put_record(db: Db, new: ForecastRecord) -> None:
-    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (_JSON.dumps(new),))
+    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (to_plain_json(new),))
 
 
 def forget(db: Db) -> None:
@@ -55,4 +53,4 @@ def forget(db: Db) -> None:
 @lru_cache(maxsize=32)
 def _parse(text: str) -> NodeForecast:
     """Pages read the results again after each commit."""
-    return _JSON.loads(text, NodeForecast)
+    return from_plain_json(text, NodeForecast)

@@ -1,12 +1,10 @@
 """What the operator has decided for each replacement."""
 
-import json
-
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Kind, Stage
 from provd.domain.recovery.replace import FormerHost, Replacement
-from provd.store.baremetal.hardware import PARSER, to_json
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 LOCKED_OUT = "remove_dead"
 """The leftover of a node that the cluster still lists, although its old system lacks the corosync key."""
@@ -24,7 +22,7 @@ def set_former(db: Db, operation_id: OperationId, former: FormerHost) -> None:
 def former(db: Db, operation_id: OperationId) -> FormerHost | None:
     """None: the operation has not changed its host, or an earlier release has."""
     row = db.execute("SELECT former FROM replacements WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["former"]), FormerHost) if row and row["former"] else None
+    return from_json(row["former"], FormerHost) if row and row["former"] else None
 
 
 def of_host(db: Db, host_id: HostId) -> list[Replacement]:
@@ -34,7 +32,7 @@ def of_host(db: Db, host_id: HostId) -> list[Replacement]:
             WHERE host_id = ? ORDER BY id DESC""",
         (host_id,),
     )
-    return [PARSER.structure(json.loads(row["replacement"]), Replacement) for row in rows]
+    return [from_json(row["replacement"], Replacement) for row in rows]
 
 
 def current(db: Db, host_id: HostId) -> Replacement | None:
@@ -46,4 +44,4 @@ def current(db: Db, host_id: HostId) -> Replacement | None:
             WHERE host_id = ? AND (replacement IS NOT NULL OR (kind = ? AND stage = ?)) ORDER BY id DESC""",
         (host_id, Kind.REBUILD, Stage.LEFT),
     ).fetchone()
-    return PARSER.structure(json.loads(row[0]), Replacement) if row and row[0] else None
+    return from_json(row[0], Replacement) if row and row[0] else None

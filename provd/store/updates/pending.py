@@ -3,12 +3,12 @@
 import json
 from datetime import timedelta
 
-from attrs import asdict, frozen
-from cattrs import structure
+from attrs import frozen
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.packages import Running, UpdateReport, Updates
 from provd.store.database import Db, moment, timestamp
+from provd.store.json_columns import PLAIN, from_plain_json, to_plain_json
 
 INSTALL_STEP = "install_updates"
 
@@ -47,14 +47,14 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
         found["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
         at=moment(row["asked_at"]),
-        updates=found if isinstance(found, str) else structure(found, Updates),
+        updates=found if isinstance(found, str) else PLAIN.structure(found, Updates),
         hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )
 
 
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     """No-op if the host was removed meanwhile."""
-    found = report.updates if isinstance(report.updates, str) else asdict(report.updates)
+    found = report.updates if isinstance(report.updates, str) else PLAIN.unstructure(report.updates)
     hindered = report.hindered_after(report_of(db, host_id))
     db.execute(
         """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)
@@ -136,7 +136,7 @@ def progress(db: Db, operation_id: OperationId) -> Progress:
 
 
 def _running(text: str | None) -> Running | None:
-    return structure(json.loads(text), Running) if text else None
+    return from_plain_json(text, Running) if text else None
 
 
 def set_logged(db: Db, operation_id: OperationId, lines: int) -> None:
@@ -148,7 +148,7 @@ def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> N
     """The first one stays, so that a member never restarts twice."""
     db.execute(
         "UPDATE updates SET before_restart = coalesce(before_restart, ?) WHERE operation_id = ?",
-        (json.dumps(asdict(running)), operation_id),
+        (to_plain_json(running), operation_id),
     )
 
 
@@ -157,7 +157,7 @@ def withdraw_restart(db: Db, operation_id: OperationId) -> None:
 
 
 def set_before_apt(db: Db, operation_id: OperationId, running: Running) -> None:
-    text = json.dumps(asdict(running))
+    text = to_plain_json(running)
     db.execute("UPDATE updates SET before_apt = ? WHERE operation_id = ?", (text, operation_id))
 
 

@@ -3,20 +3,18 @@
 import json
 from collections.abc import Collection
 
-from attrs import asdict
-from cattrs import structure
-
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.observations import Observations
 from provd.domain.updates.results import UpdateResult
 from provd.store.database import Db
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observations | None = None) -> None:
     """Without `looks`, the result is final."""
     db.execute(
         "INSERT OR REPLACE INTO update_results (operation_id, result, looks) VALUES (?, ?, ?)",
-        (operation_id, json.dumps(asdict(result)), json.dumps(asdict(looks)) if looks else None),
+        (operation_id, to_plain_json(result), to_plain_json(looks) if looks else None),
     )
 
 
@@ -30,13 +28,13 @@ def of_each(db: Db, ids: Collection[OperationId]) -> dict[OperationId, UpdateRes
             WHERE operation_id IN (SELECT value FROM json_each(?))""",
         (json.dumps(list(ids)),),
     )
-    found = {row["operation_id"]: structure(json.loads(row["result"]), UpdateResult) for row in rows}
+    found = {row["operation_id"]: from_plain_json(row["result"], UpdateResult) for row in rows}
     return dict.fromkeys(ids, UpdateResult()) | found
 
 
 def observations_of(db: Db, operation_id: OperationId) -> Observations | None:
     row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
-    return structure(json.loads(row["looks"]), Observations) if row and row["looks"] else None
+    return from_plain_json(row["looks"], Observations) if row and row["looks"] else None
 
 
 def left_open(db: Db, host_id: HostId) -> list[OperationId]:

@@ -13,8 +13,9 @@ from provd.domain.operations import Kind
 from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import ROLLED, Pause, Rollout, RolloutNode, Window
 from provd.store import hosts, operations, steps, unfinished_steps
-from provd.store.cluster import baselines, safeguards
+from provd.store.cluster import baselines
 from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.json_columns import set_from_json, set_to_json
 from provd.store.updates import pending
 
 
@@ -55,7 +56,7 @@ def start(
             restart_hosts,
             shut_down_guests,
             timestamp(closes_at) if closes_at is not None else None,
-            safeguards.to_json(troubles),
+            set_to_json(troubles),
             json.dumps(nodes),
         ),
     )
@@ -63,7 +64,7 @@ def start(
         "INSERT INTO renewal_hosts (renewal_id, position, host_id, unarchived, since_operation)"
         " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
         [
-            (cursor.lastrowid, position, host_id, safeguards.to_json(unarchived.get(host_id)))
+            (cursor.lastrowid, position, host_id, set_to_json(unarchived.get(host_id)))
             for position, host_id in enumerate(host_ids)
         ],
     )
@@ -94,7 +95,7 @@ def latest(db: Db) -> Rollout | None:
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
-        accepted_troubles=safeguards.from_json(row["accepted_troubles"]) or frozenset(),
+        accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),
         turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
     )
 
@@ -120,7 +121,7 @@ def _turns(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
             host_id=HostId(row["host_id"]),
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
-            unarchived=safeguards.from_json(row["unarchived"]),
+            unarchived=set_from_json(row["unarchived"]),
             is_retry=bool(row["is_retry"]),
             is_archived=bool(row["is_archived"]),
             failed_steps=()
@@ -158,7 +159,7 @@ def pause(db: Db, why: Pause | str) -> None:
     db.execute(
         "UPDATE renewals SET paused = ?, paused_for_operation = ?, paused_for_troubles = ?"
         " WHERE ended_at IS NULL",
-        (why.reason, why.operation_id, safeguards.to_json(why.troubles)),
+        (why.reason, why.operation_id, set_to_json(why.troubles)),
     )
 
 
@@ -171,10 +172,8 @@ def resume(db: Db) -> None:
     if renewal is None:
         return
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
-    accepted = renewal.accepted_troubles.union(safeguards.from_json(row["paused_for_troubles"]) or ())
-    db.execute(
-        "UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (safeguards.to_json(accepted), row["id"])
-    )
+    accepted = renewal.accepted_troubles.union(set_from_json(row["paused_for_troubles"]) or ())
+    db.execute("UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (set_to_json(accepted), row["id"]))
     for turn in renewal.turns:
         if turn.operation is not None and turn.operation.id == row["paused_for_operation"]:
             db.execute(

@@ -18,7 +18,7 @@ from provd.host_os.restore import network
 from provd.provisioning.manual_install.sheet.console import FILE, console_commands, network_advice
 from provd.provisioning.preflight.run import run_checks
 from provd.proxmox.read.machine import Machine
-from provd.store.baremetal.hardware import to_json
+from provd.store.json_columns import to_json
 from provisioning.preflight.test_checks import GOOD
 from web.conftest import parts as parts
 from web.page_lab import EVIL, get

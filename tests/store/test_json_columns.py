@@ -1,0 +1,39 @@
+"""The stored formats of JSON columns, which must stay as they were released."""
+
+from datetime import UTC, datetime, timedelta, timezone
+
+import pytest
+from attrs import evolve, frozen
+
+from provd.store.json_columns import from_json, from_plain_json, to_ascii_json, to_json, to_plain_json
+
+
+@frozen
+class Note:
+    text: str
+    at: datetime
+    count: int = 0
+
+
+NOTE = Note("Zoë", datetime(2026, 3, 4, 5, 6, 7, 891234, timezone(timedelta(hours=2))))
+IN_MILLISECONDS = evolve(NOTE, at=datetime(2026, 3, 4, 3, 6, 7, 891000, UTC))
+
+
+@pytest.mark.parametrize(
+    ("write", "read", "text", "at", "expected"),
+    [
+        (to_json, from_json, "Zoë", "03:06:07.891+00:00", IN_MILLISECONDS),
+        (to_ascii_json, from_json, r"Zo\u00eb", "03:06:07.891+00:00", IN_MILLISECONDS),
+        (to_plain_json, from_plain_json, r"Zo\u00eb", "05:06:07.891234+02:00", NOTE),
+    ],
+)
+def test_each_format_writes_its_released_text(write, read, text, at, expected):
+    stored = f'{{"text": "{text}", "at": "2026-03-04T{at}", "count": 0}}'
+    assert write(NOTE) == stored
+    assert read(stored, Note) == expected
+
+
+@pytest.mark.parametrize("read", [from_json, from_plain_json])
+def test_ignores_unknown_keys_and_fills_in_defaults(read):
+    stored = '{"text": "Zoë", "at": "2026-03-04T03:06:07.891+00:00", "added_later": 1}'
+    assert read(stored, Note) == IN_MILLISECONDS
