@@ -1,6 +1,5 @@
 """The activity log, append-only. The event stream reads from it, so slow readers need no queue."""
 
-import sqlite3
 from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
 
@@ -10,6 +9,7 @@ from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
 from provd.store.database import Db, moment, timestamp
+from provd.store.rows import from_row
 
 KEPT = timedelta(days=90)
 MOST_KEPT = 1_000_000
@@ -48,7 +48,7 @@ def append(db: Db, new_activity: NewActivity, at: datetime) -> Activity:
         ),
     )
     row = db.execute("SELECT * FROM activity WHERE id = ?", (cursor.lastrowid,)).fetchone()
-    return _activity(row)
+    return from_row(row, Activity)
 
 
 def after(
@@ -73,7 +73,7 @@ def with_events(db: Db, last_id: int, events: Iterable[str], limit: int) -> list
         f"SELECT * FROM activity WHERE id > ? AND event IN ({marks}) ORDER BY id LIMIT ?",
         (last_id, *wanted, limit),
     )
-    return [_activity(row) for row in rows]
+    return [from_row(row, Activity) for row in rows]
 
 
 def has(db: Db, event: Event, message: str) -> bool:
@@ -130,7 +130,7 @@ def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
             ORDER BY id""",
         (operation_id, operation_id, Event.CLUSTER_RELEASED, Event.CLUSTER_LEFT, Event.HOST_REMOVED),
     )
-    return [_activity(row) for row in rows]
+    return [from_row(row, Activity) for row in rows]
 
 
 def troubles(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
@@ -141,7 +141,7 @@ def troubles(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
             ORDER BY id DESC LIMIT ?""",
         (operation_id, Level.INFO, limit),
     )
-    return [_activity(row) for row in rows][::-1]
+    return [from_row(row, Activity) for row in rows][::-1]
 
 
 def warnings(db: Db, depth: int, host_ids: Iterable[HostId]) -> dict[HostId, str]:
@@ -170,7 +170,7 @@ def seen_last(db: Db, operation_id: OperationId) -> list[Activity]:
             ORDER BY id DESC LIMIT 1""",
         (operation_id, State.FAILED),
     )
-    return [_activity(row) for row in rows]
+    return [from_row(row, Activity) for row in rows]
 
 
 def extent(db: Db, operation_id: OperationId) -> tuple[int, int]:
@@ -194,15 +194,7 @@ def state_changes(db: Db, rebuilds: int) -> list[StateChange]:
             ORDER BY a.operation_id, a.id""",
         (rebuilds,),
     )
-    return [
-        StateChange(
-            operation_id=row["operation_id"],
-            server_type=row["server_type"],
-            after=State(row["after"]),
-            at=moment(row["at"]),
-        )
-        for row in rows
-    ]
+    return [from_row(row, StateChange) for row in rows]
 
 
 def milestones(db: Db, operation_id: OperationId, events: Iterable[str]) -> list[Activity]:
@@ -214,7 +206,7 @@ def milestones(db: Db, operation_id: OperationId, events: Iterable[str]) -> list
         f"SELECT * FROM activity WHERE operation_id = ? AND event IN ({marks}) ORDER BY +id",
         (operation_id, *wanted),
     )
-    return [_activity(row) for row in rows]
+    return [from_row(row, Activity) for row in rows]
 
 
 def prune(db: Db, at: datetime) -> None:
@@ -239,24 +231,7 @@ def _select(db: Db, where: Mapping[str, int | None], order: str, limit: int) -> 
     given = {condition: value for condition, value in where.items() if value is not None}
     conditions = f"WHERE {' AND '.join(f'{condition} ?' for condition in given)}" if given else ""
     rows = db.execute(f"SELECT * FROM activity {conditions} {order} LIMIT ?", (*given.values(), limit))
-    return [_activity(row) for row in rows]
-
-
-def _activity(row: sqlite3.Row) -> Activity:
-    return Activity(
-        id=row["id"],
-        at=moment(row["at"]),
-        event=row["event"],
-        level=Level(row["level"]),
-        message=row["message"],
-        host_id=row["host_id"],
-        hostname=row["hostname"],
-        operation_id=row["operation_id"],
-        before=State(row["before"]) if row["before"] else None,
-        after=State(row["after"]) if row["after"] else None,
-        # A report also reads a database that is not migrated yet.
-        concern=row["concern"] if "concern" in row.keys() else "",  # noqa: SIM118  # no dictionary
-    )
+    return [from_row(row, Activity) for row in rows]
 
 
 def cancelled_untouched(db: Db, host_id: HostId) -> bool:

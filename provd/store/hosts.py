@@ -15,6 +15,7 @@ from provd.domain.provisioning.layout import Layout
 from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
 from provd.store.host_options import options_from_json, options_to_json
 from provd.store.json_columns import from_json, to_json
+from provd.store.rows import from_row
 
 ALL = -1
 """No limit (SQLite)."""
@@ -274,20 +275,7 @@ def label_seen(db: Db, mac: Mac) -> str:
 
 def sightings(db: Db) -> list[Sighting]:
     rows = db.execute("SELECT * FROM sightings ORDER BY last_seen DESC, mac")
-    return [
-        Sighting(
-            mac=Mac(row["mac"]),
-            address=row["address"],
-            via=row["via"],
-            first_seen=moment(row["first_seen"]),
-            last_seen=moment(row["last_seen"]),
-            times=row["times"],
-            firmware=row["firmware"],
-            label=row["label"],
-            ignored=bool(row["ignored"]),
-        )
-        for row in rows
-    ]
+    return [from_row(row, Sighting) for row in rows]
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

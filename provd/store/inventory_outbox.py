@@ -1,12 +1,12 @@
 """The outbox for the inventory: pending registrations and their next attempt."""
 
-import sqlite3
 from datetime import datetime
 
 from attrs import frozen
 
 from provd.domain.hosts import HostId, OperationId
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
@@ -45,12 +45,12 @@ def put(db: Db, pending: Pending) -> None:
 
 def everything(db: Db) -> list[Pending]:
     """Sorted by next attempt."""
-    return [_pending(row) for row in db.execute("SELECT * FROM registrations ORDER BY next_try_at")]
+    return [from_row(row, Pending) for row in db.execute("SELECT * FROM registrations ORDER BY next_try_at")]
 
 
 def of_host(db: Db, host_id: HostId) -> Pending | None:
     row = db.execute("SELECT * FROM registrations WHERE host_id = ?", (host_id,)).fetchone()
-    return _pending(row) if row is not None else None
+    return from_row(row, Pending) if row is not None else None
 
 
 def delivered(db: Db, host_id: HostId) -> None:
@@ -67,19 +67,4 @@ def failed(db: Db, host_id: HostId, error: str, next_try_at: datetime) -> None:
         """UPDATE registrations SET attempts = attempts + 1, last_error = ?, next_try_at = ?
             WHERE host_id = ?""",
         (error, timestamp(next_try_at), host_id),
-    )
-
-
-def _pending(row: sqlite3.Row) -> Pending:
-    return Pending(
-        host_id=HostId(row["host_id"]),
-        hardware_id=row["hardware_id"],
-        hostname=row["hostname"],
-        ip=row["ip"],
-        mac=row["mac"],
-        server_type_id=row["server_type_id"],
-        operation_id=row["operation_id"],
-        attempts=row["attempts"],
-        next_try_at=moment(row["next_try_at"]),
-        last_error=row["last_error"],
     )

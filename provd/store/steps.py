@@ -7,7 +7,8 @@ from datetime import datetime
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
-from provd.store.database import Db, optional_moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 def put(db: Db, operation_id: OperationId, rows: Iterable[StepRow]) -> None:
@@ -84,20 +85,7 @@ def set_undone(db: Db, operation_id: OperationId, name: str) -> None:
 def of(db: Db, operation_id: OperationId) -> list[StepRow]:
     """The planned steps, in order."""
     query = "SELECT * FROM steps WHERE operation_id = ? AND planned ORDER BY position"
-    return [
-        StepRow(
-            name=row["name"],
-            title=row["title"],
-            phase=row["phase"],
-            started_at=optional_moment(row["started_at"]),
-            ended_at=optional_moment(row["ended_at"]),
-            outcome=Outcome(row["outcome"]) if row["outcome"] else None,
-            detail=row["detail"],
-            line=row["line"],
-            undone=bool(row["undone"]),
-        )
-        for row in db.execute(query, (operation_id,))
-    ]
+    return [from_row(row, StepRow) for row in db.execute(query, (operation_id,))]
 
 
 def not_done(db: Db, operation_id: OperationId) -> list[StepRow]:

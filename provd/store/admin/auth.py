@@ -11,7 +11,8 @@ from attrs import frozen
 from provd.domain.activity import Event
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.roles import Role
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, moment, timestamp
+from provd.store.rows import from_row
 
 TOKEN_COLUMNS = "id, name, role, created_at, expires_at, last_used_at, revoked_at"  # noqa: S105  # no token
 SESSION_COLUMNS = "id, user, role, account, address, browser, created_at, last_seen_at"
@@ -91,13 +92,13 @@ def replace_token(db: Db, name: str, hash: bytes, at: datetime) -> None:
 
 def tokens(db: Db) -> list[Token]:
     """All tokens, including revoked and expired ones, oldest first."""
-    return [_token(row) for row in db.execute(f"SELECT {TOKEN_COLUMNS} FROM tokens ORDER BY id")]
+    return [from_row(row, Token) for row in db.execute(f"SELECT {TOKEN_COLUMNS} FROM tokens ORDER BY id")]
 
 
 def token_of(db: Db, hash: bytes) -> Token | None:
     """Also returns revoked and expired tokens: the caller must check."""
     row = db.execute(f"SELECT {TOKEN_COLUMNS} FROM tokens WHERE hash = ?", (hash,)).fetchone()
-    return _token(row) if row is not None else None
+    return from_row(row, Token) if row is not None else None
 
 
 def revoke_token(db: Db, name: str, at: datetime) -> None:
@@ -202,18 +203,6 @@ def forget_sessions(db: Db, *, created_before: datetime, seen_before: datetime) 
     db.execute(
         "DELETE FROM sessions WHERE created_at < ? OR last_seen_at < ?",
         (timestamp(created_before), timestamp(seen_before)),
-    )
-
-
-def _token(row: sqlite3.Row) -> Token:
-    return Token(
-        id=row["id"],
-        name=row["name"],
-        role=Role(row["role"]),
-        created_at=moment(row["created_at"]),
-        expires_at=optional_moment(row["expires_at"]),
-        last_used_at=optional_moment(row["last_used_at"]),
-        revoked_at=optional_moment(row["revoked_at"]),
     )
 
 

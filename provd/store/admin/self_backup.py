@@ -9,6 +9,7 @@ from typing import Any
 from attrs import asdict, evolve, frozen
 
 from provd.store.database import Db, optional_moment, timestamp
+from provd.store.rows import from_row
 
 _TIMES = ("keyed_at", "named_at", "tried_at", "recovered_at", "known_until")
 _LISTS = ("other_copies", "other_access", "notes")
@@ -81,17 +82,7 @@ def update(db: Db, **changes: Any) -> None:
 
 
 def places(db: Db) -> list[Place]:
-    return [
-        Place(
-            name=row["name"],
-            kind=Kind(row["kind"]),
-            taken_at=optional_moment(row["taken_at"]),
-            is_elsewhere=bool(row["is_elsewhere"]),
-            problem=row["problem"],
-            is_offline=bool(row["is_offline"]),
-        )
-        for row in db.execute("SELECT * FROM copy_places ORDER BY kind DESC, name")
-    ]
+    return [from_row(row, Place) for row in db.execute("SELECT * FROM copy_places ORDER BY kind DESC, name")]
 
 
 def put_place(db: Db, place: Place) -> None:

@@ -1,21 +1,22 @@
 """The last attempt and the last success of each duty and subject."""
 
-import sqlite3
-
 from provd.domain.background_jobs import Record
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 Key = tuple[str, str]
 """The name of a duty, and a subject."""
 
 
 def everything(db: Db) -> dict[Key, Record]:
-    return {(row["duty"], row["subject"]): _record(row) for row in db.execute("SELECT * FROM duties")}
+    return {
+        (row["duty"], row["subject"]): from_row(row, Record) for row in db.execute("SELECT * FROM duties")
+    }
 
 
 def find(db: Db, key: Key) -> Record | None:
     row = db.execute("SELECT * FROM duties WHERE duty = ? AND subject = ?", key).fetchone()
-    return _record(row) if row is not None else None
+    return from_row(row, Record) if row is not None else None
 
 
 def put(db: Db, key: Key, record: Record) -> None:
@@ -28,14 +29,3 @@ def put(db: Db, key: Key, record: Record) -> None:
 
 def delete(db: Db, key: Key) -> None:
     db.execute("DELETE FROM duties WHERE duty = ? AND subject = ?", key)
-
-
-def _record(row: sqlite3.Row) -> Record:
-    return Record(
-        owed_since=moment(row["owed_since"]),
-        tried_at=optional_moment(row["tried_at"]),
-        succeeded_at=optional_moment(row["succeeded_at"]),
-        late_since=optional_moment(row["late_since"]),
-        failures=row["failures"],
-        error=row["error"],
-    )

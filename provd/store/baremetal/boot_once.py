@@ -1,11 +1,11 @@
 """What hosts boot once from the network. The start of an operation on a host deletes its row."""
 
-import sqlite3
 from datetime import datetime
 
 from provd.domain.baremetal.boot_once import BootOnce
 from provd.domain.hosts import HostId
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 def put(db: Db, boot: BootOnce) -> None:
@@ -27,11 +27,11 @@ def put(db: Db, boot: BootOnce) -> None:
 
 def find(db: Db, host_id: HostId) -> BootOnce | None:
     row = db.execute("SELECT * FROM boot_once WHERE host_id = ?", (host_id,)).fetchone()
-    return _boot_once(row) if row is not None else None
+    return from_row(row, BootOnce) if row is not None else None
 
 
 def everything(db: Db) -> list[BootOnce]:
-    return [_boot_once(row) for row in db.execute("SELECT * FROM boot_once")]
+    return [from_row(row, BootOnce) for row in db.execute("SELECT * FROM boot_once")]
 
 
 def start(db: Db, host_id: HostId, at: datetime) -> None:
@@ -40,16 +40,3 @@ def start(db: Db, host_id: HostId, at: datetime) -> None:
 
 def remove(db: Db, host_id: HostId) -> None:
     db.execute("DELETE FROM boot_once WHERE host_id = ?", (host_id,))
-
-
-def _boot_once(row: sqlite3.Row) -> BootOnce:
-    return BootOnce(
-        host_id=HostId(row["host_id"]),
-        program=row["program"],
-        initrd=row["initrd"],
-        arguments=row["arguments"],
-        set_by=row["set_by"],
-        set_at=moment(row["set_at"]),
-        until=moment(row["until"]),
-        started_at=optional_moment(row["started_at"]),
-    )

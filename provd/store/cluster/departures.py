@@ -4,15 +4,15 @@ The lock is a row in `locks`. It survives a restart of the daemon, and a trigger
 operation ends.
 """
 
-import sqlite3
 from datetime import datetime
 
 from attrs import frozen
 
 from provd.domain.hosts import OperationId
 from provd.domain.lifecycle import State
-from provd.domain.operations import Departure, Guests, Kind, Stage
+from provd.domain.operations import Departure, Kind, Stage
 from provd.store.database import Db, moment, timestamp
+from provd.store.rows import from_row
 
 CLUSTER = "cluster"
 
@@ -36,7 +36,7 @@ def put(db: Db, operation_id: OperationId, departure: Departure) -> None:
 
 def of(db: Db, operation_id: OperationId) -> Departure | None:
     row = db.execute("SELECT * FROM departures WHERE operation_id = ?", (operation_id,)).fetchone()
-    return _departure(row) if row is not None else None
+    return from_row(row, Departure) if row is not None else None
 
 
 def name_in_cluster(db: Db, operation_id: OperationId, hostname: str) -> str:
@@ -155,15 +155,3 @@ def acquire_lock(db: Db, operation_id: OperationId, at: datetime) -> bool:
 
 def release_lock(db: Db, operation_id: OperationId) -> None:
     db.execute("DELETE FROM locks WHERE name = ? AND operation_id = ?", (CLUSTER, operation_id))
-
-
-def _departure(row: sqlite3.Row) -> Departure:
-    return Departure(
-        node=row["node"],
-        nodeid=row["nodeid"],
-        votes=row["votes"],
-        drain=bool(row["drain"]),
-        guests=Guests(row["guests"]),
-        keep_entry=bool(row["keep_entry"]),
-        stage=Stage(row["stage"]),
-    )

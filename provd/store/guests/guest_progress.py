@@ -6,12 +6,13 @@ from provd.domain.guests.guest_progress import GuestProgress, GuestStage
 from provd.domain.hosts import OperationId
 from provd.store import operations
 from provd.store.database import Db
+from provd.store.rows import from_row
 
 
 def of(db: Db, operation_id: OperationId) -> list[GuestProgress]:
     """In the order of the operation's plan."""
     rows = db.execute("SELECT * FROM guest_progress WHERE operation_id = ? ORDER BY rowid", (operation_id,))
-    found = [GuestProgress(row["vmid"], GuestStage(row["stage"]), row["node"], row["detail"]) for row in rows]
+    found = [from_row(row, GuestProgress) for row in rows]
     if not found or operations.get(db, operation_id).active:
         return found
     return [

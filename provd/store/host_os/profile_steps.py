@@ -8,6 +8,7 @@ from provd.domain.hosts import OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.store.database import Db
+from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
@@ -46,12 +47,4 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
 
 def of(db: Db, operation_id: OperationId) -> Sequence[ProfileStep]:
     rows = db.execute("SELECT * FROM profile_steps WHERE operation_id = ? ORDER BY rowid", (operation_id,))
-    return [
-        ProfileStep(
-            title=row["title"],
-            state=State(row["state"]),
-            outcome=Outcome(row["outcome"]) if row["outcome"] is not None else None,
-            detail=row["detail"],
-        )
-        for row in rows
-    ]
+    return [from_row(row, ProfileStep) for row in rows]

@@ -6,7 +6,8 @@ from enum import StrEnum
 
 from attrs import frozen
 
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 MOST_KEPT = 200
 """Spans of each node. A limit by age would let a wrong clock delete them all."""
@@ -31,9 +32,7 @@ class Span:
 
 def after(db: Db, start: datetime) -> list[Span]:
     rows = db.execute("SELECT * FROM node_history WHERE until > ?", (timestamp(start),))
-    return [
-        Span(it["name"], moment(it["since"]), moment(it["until"]), Presence(it["presence"])) for it in rows
-    ]
+    return [from_row(row, Span) for row in rows]
 
 
 def put(db: Db, spans: Iterable[Span]) -> None:

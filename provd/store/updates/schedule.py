@@ -8,7 +8,8 @@ from provd.domain.operations import Operation
 from provd.domain.updates.rollout import Window
 from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension
 from provd.store import operations
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 def get(db: Db) -> Schedule | None:
@@ -86,7 +87,7 @@ def last_run(db: Db) -> Run | None:
 
 
 def _run(row: sqlite3.Row | None) -> Run | None:
-    return Run(at=moment(row["at"]), result=RunResult(row["result"]), message=row["message"]) if row else None
+    return from_row(row, Run) if row else None
 
 
 def failures(db: Db) -> list[Operation]:
