@@ -1,4 +1,7 @@
-"""The activity log, append-only. The event stream reads from it, so slow readers need no queue."""
+"""The activity log, append-only. The event stream reads from it, so slow readers need no queue.
+
+A report also reads a database that is not migrated yet, whose rows lack the column `concern`.
+"""
 
 from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
@@ -12,8 +15,11 @@ from provd.store.database import Db, moment, timestamp
 from provd.store.rows import from_row
 
 KEPT = timedelta(days=90)
+"""How long rows are kept."""
 MOST_KEPT = 1_000_000
-"""Rows, about 200 MB. Machines on the LAN can cause some rows, though not many at a time."""
+"""The maximum number of rows, about 200 MB. Machines on the LAN can cause some rows, though not many at a
+time.
+"""
 
 
 @frozen(kw_only=True)
@@ -28,6 +34,7 @@ class StateChange:
 
 
 def append(db: Db, new_activity: NewActivity, at: datetime) -> Activity:
+    """Add a row to the log, with the current name of its host, and return it."""
     name = db.execute("SELECT hostname FROM hosts WHERE id = ?", (new_activity.host_id,)).fetchone()
     hostname = name["hostname"] if name is not None else ""
     cursor = db.execute(
@@ -60,13 +67,13 @@ def after(
     operation_id: OperationId | None = None,
     until: int | None = None,
 ) -> list[Activity]:
-    """Rows after `last_id`, up to `until`, oldest first."""
+    """Return at most `limit` rows with an id above `last_id` and up to `until`, oldest first."""
     where = {"id >": last_id, "id <=": until, "host_id =": host_id, "operation_id =": operation_id}
     return _select(db, where, "ORDER BY id", limit)
 
 
 def with_events(db: Db, last_id: int, events: Iterable[str], limit: int) -> list[Activity]:
-    """Rows after `last_id` with one of `events`, oldest first."""
+    """Return at most `limit` rows after `last_id` that have one of `events`, oldest first."""
     wanted = tuple(events)
     marks = ", ".join("?" * len(wanted))
     rows = db.execute(
@@ -77,7 +84,7 @@ def with_events(db: Db, last_id: int, events: Iterable[str], limit: int) -> list
 
 
 def has(db: Db, event: Event, message: str) -> bool:
-    """Reads the whole log."""
+    """Whether any row has this event and message. Reads the whole log."""
     query = "SELECT 1 FROM activity WHERE event = ? AND message = ? LIMIT 1"
     return db.execute(query, (event, message)).fetchone() is not None
 
@@ -90,7 +97,7 @@ def has_in(db: Db, operation_id: OperationId, events: Collection[Event]) -> bool
 
 
 def bounds(db: Db) -> tuple[int, int]:
-    """The oldest kept id (the next id if the log is empty), and the last assigned id (0: none)."""
+    """Return the oldest kept id (the next id if the log is empty) and the last assigned id (0: none)."""
     row = db.execute(
         """SELECT (SELECT min(id) FROM activity) AS oldest,
                   coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'activity'), 0) AS newest"""
@@ -114,13 +121,16 @@ def latest(
     operation_id: OperationId | None = None,
     before: int | None = None,
 ) -> list[Activity]:
-    """The latest `limit` rows, newest first. Optionally of one host or operation, or before a given id."""
+    """Return the latest `limit` rows, newest first, optionally of one host or operation, or before an id."""
     where = {"id <": before, "host_id =": host_id, "operation_id =": operation_id}
     return _select(db, where, "ORDER BY id DESC", limit)
 
 
 def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
-    """The rows of an operation that changed the state of its host, or how far it has left; oldest first."""
+    """Return the rows of an operation that changed its host's state, oldest first.
+
+    They include those in which the node was released, left the cluster, or its host was removed.
+    """
     rows = db.execute(
         """SELECT * FROM activity WHERE id IN
                   (SELECT id FROM activity INDEXED BY activity_state_changes
@@ -134,7 +144,10 @@ def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
 
 
 def troubles(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
-    """The last `limit` warnings and errors of an operation, without its final row, oldest first."""
+    """Return the last `limit` warnings and errors of an operation, oldest first.
+
+    Its `operation.*` events, such as its final row, are left out.
+    """
     rows = db.execute(
         """SELECT * FROM activity
             WHERE operation_id = ? AND level <> ? AND event NOT LIKE 'operation.%'
@@ -145,7 +158,10 @@ def troubles(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
 
 
 def warnings(db: Db, depth: int, host_ids: Iterable[HostId]) -> dict[HostId, str]:
-    """The last warning or error of each host since its last state change, within its last `depth` rows."""
+    """Return the last warning or error of each host since its last state change.
+
+    Only its last `depth` rows are searched. Hosts without one are left out.
+    """
     wanted = tuple(host_ids)
     marks = ", ".join("(?)" for _ in wanted)
     rows = db.execute(
@@ -163,7 +179,7 @@ def warnings(db: Db, depth: int, host_ids: Iterable[HostId]) -> dict[HostId, str
 
 
 def seen_last(db: Db, operation_id: OperationId) -> list[Activity]:
-    """The last row before the operation ended or its host failed. Empty if there is none."""
+    """Return the last row before the operation ended or its host failed, as a list of at most one."""
     rows = db.execute(
         """SELECT * FROM activity
             WHERE operation_id = ? AND event NOT LIKE 'operation.%' AND after IS NOT ?
@@ -174,7 +190,7 @@ def seen_last(db: Db, operation_id: OperationId) -> list[Activity]:
 
 
 def extent(db: Db, operation_id: OperationId) -> tuple[int, int]:
-    """The number of rows of an operation, and the id of the first (0: none)."""
+    """Return the number of rows of an operation, and the id of the first (0: none)."""
     row = db.execute(
         "SELECT count(*) AS lines, coalesce(min(id), 0) AS first FROM activity WHERE operation_id = ?",
         (operation_id,),
@@ -183,7 +199,7 @@ def extent(db: Db, operation_id: OperationId) -> tuple[int, int]:
 
 
 def state_changes(db: Db, rebuilds: int) -> list[StateChange]:
-    """State changes during the latest `rebuilds` successful rebuilds, by operation and time."""
+    """Return the state changes of the latest `rebuilds` successful rebuilds, by operation and time."""
     rows = db.execute(
         """WITH done AS (SELECT id, host_id FROM operations
                           WHERE kind = 'rebuild' AND outcome = 'done' AND host_id IS NOT NULL
@@ -198,7 +214,7 @@ def state_changes(db: Db, rebuilds: int) -> list[StateChange]:
 
 
 def milestones(db: Db, operation_id: OperationId, events: Iterable[str]) -> list[Activity]:
-    """The rows of an operation with one of `events`, oldest first."""
+    """Return the rows of an operation that have one of `events`, oldest first."""
     wanted = tuple(events)
     marks = ", ".join("?" * len(wanted))
     # "+id" makes SQLite use the index. Otherwise it reads all rows of the operation.
@@ -227,7 +243,10 @@ def prune(db: Db, at: datetime) -> None:
 
 
 def _select(db: Db, where: Mapping[str, int | None], order: str, limit: int) -> list[Activity]:
-    """Build the query with the given conditions only, so that SQLite can use an index."""
+    """Return the rows that meet each condition whose value is not None.
+
+    The query has only those conditions, so that SQLite can use an index.
+    """
     given = {condition: value for condition, value in where.items() if value is not None}
     conditions = f"WHERE {' AND '.join(f'{condition} ?' for condition in given)}" if given else ""
     rows = db.execute(f"SELECT * FROM activity {conditions} {order} LIMIT ?", (*given.values(), limit))
@@ -235,7 +254,7 @@ def _select(db: Db, where: Mapping[str, int | None], order: str, limit: int) -> 
 
 
 def cancelled_untouched(db: Db, host_id: HostId) -> bool:
-    """Whether its last operation was cancelled, and it has been neither installed nor a member."""
+    """Whether the host's last operation was cancelled, and it was never installed or a cluster node."""
     row = db.execute(
         """SELECT 1
             WHERE (SELECT outcome FROM operations WHERE host_id = ?1 ORDER BY id DESC LIMIT 1) = 'cancelled'

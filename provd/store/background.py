@@ -25,7 +25,10 @@ LONGEST_PAUSE_SECONDS = 60.0
 
 
 async def keep_running(fleet: Fleet, what: str, work: Callable[[], Awaitable[T]]) -> T:
-    """Run `work` until it returns. `what` names it in the log and in the health check."""
+    """Run `work` until it returns: report each error, and start it again after a pause.
+
+    `what` names it in the log and in the health check.
+    """
     backoff = _Backoff()
     while True:
         try:
@@ -42,10 +45,11 @@ async def keep_serving(
     *,
     task_status: trio.TaskStatus[Any] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """The same for a task that takes `task_status`. An error before its first start is raised."""
+    """Like `keep_running`, for a task that takes `task_status`. An error before its first start is raised."""
     has_started, backoff = False, _Backoff()
 
     def started(value: object = None) -> None:
+        """Pass on only the first start to `task_status`."""
         nonlocal has_started
         if not has_started:
             has_started = True
@@ -71,7 +75,7 @@ def contained(fleet: Fleet, what: str) -> Iterator[None]:
 
 
 def report_failure(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) -> str:
-    """Returns the reason."""
+    """Log the failure of a background task, record it for the health check, and return the reason."""
     error = leaves_of(group)[0]
     # Only the text of an expected error is known to have no secret.
     reason = str(error) if isinstance(error, ProvdError) else f"internal error ({type(error).__name__})"
@@ -82,11 +86,16 @@ def report_failure(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) ->
 
 @define(eq=False)
 class _Backoff:
+    """The pauses between the restarts of a task that fails."""
+
     failures: int = 0
     restarted: float = 0.0
 
     async def wait(self) -> None:
-        """The pauses grow, and are short again after the task has run for a while."""
+        """Sleep before the next restart.
+
+        The pauses grow, and are short again after the task has run for a while.
+        """
         has_run = trio.current_time() - self.restarted > LONGEST_PAUSE_SECONDS
         self.failures = 1 if has_run else self.failures + 1
         await trio.sleep(min(retry_delay(self.failures), LONGEST_PAUSE_SECONDS))

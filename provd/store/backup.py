@@ -9,16 +9,16 @@ from provd.system.files import sync_path
 
 
 def back_up(db: sqlite3.Connection, target: Path) -> None:
-    """Replace `target` with a checked copy that is on disk. Raises `StoreError`."""
+    """Replace `target` with a checked copy of the database that is flushed to disk. Raises `StoreError`."""
     new = target.with_name(f"{target.name}.new")
     try:
         new.unlink(missing_ok=True)
         new.touch(mode=0o600)
         db.execute("VACUUM INTO ?", (str(new),))  # one consistent snapshot, without deleted rows
         with closing(sqlite3.connect(new)) as copy:
-            found = copy.execute("PRAGMA quick_check(1)").fetchone()[0]
-        if found != "ok":
-            raise StoreError(f"the database cannot be copied, because it is damaged: {found}")
+            verdict = copy.execute("PRAGMA quick_check(1)").fetchone()[0]
+        if verdict != "ok":
+            raise StoreError(f"the database cannot be copied, because it is damaged: {verdict}")
         sync_path(new)
         new.replace(target)
         sync_path(target.parent)

@@ -15,7 +15,7 @@ import trio
 
 class ChangeSignal:
     def __init__(self, *others: "ChangeSignal") -> None:
-        """Also notifies when one of `others` does."""
+        """Create a signal that also notifies when one of `others` does."""
         self._changed = trio.Event()
         self.count = 0
         """How often it has notified."""
@@ -24,9 +24,11 @@ class ChangeSignal:
             other._followers.append(self)
 
     def next(self) -> trio.Event:
+        """Return the event that the next `notify` sets."""
         return self._changed
 
     def notify(self) -> None:
+        """Wake all tasks that wait for this signal, or for one that follows it."""
         self.count += 1
         self._changed.set()
         self._changed = trio.Event()

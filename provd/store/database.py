@@ -37,12 +37,12 @@ BUSY_MILLISECONDS = 5_000
 """How long to wait while another process, such as `provd token create`, is writing."""
 
 ROWS_KNOWN = 8192
-"""Parsed rows to cache per table."""
+"""The number of parsed rows to cache per table."""
 
 MOST_CACHED = 256
-"""Query results to cache. Limited, because clients choose the arguments."""
+"""The number of query results to cache. It is limited, because clients choose the arguments."""
 LEAST_ROOM = 1 << 16
-"""Bytes. With less free space, the disk counts as full."""
+"""The free bytes below which the disk counts as full."""
 
 DAMAGED = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB})
 UNAVAILABLE = frozenset(
@@ -72,7 +72,7 @@ class Write:
 
 
 class Store:
-    """Runs functions that take a connection. Each one's changes are atomic."""
+    """The open database. It runs functions that take a connection, and each one's changes are atomic."""
 
     def __init__(self, path: Path, *, overwrites_deleted: bool = True) -> None:
         self.path = path
@@ -82,7 +82,7 @@ class Store:
         self._reader = connect(path)
         self._inode = path.stat().st_ino
         self.was_deleted = False
-        """While it was open. `undelete` wrote it again."""
+        """Whether the file was deleted while it was open, and `undelete` wrote it again."""
         self._thread = trio.CapacityLimiter(1)
         self.trouble = ""
         """Why the last write failed; empty if it succeeded."""
@@ -109,6 +109,7 @@ class Store:
             trio.lowlevel.spawn_system_task(self._commit_waiting)
 
         def abort(_: object) -> trio.lowlevel.Abort:
+            """Cancel the write if its transaction has not begun."""
             if write not in self._waiting:
                 return trio.lowlevel.Abort.FAILED
             self._waiting.remove(write)
@@ -157,6 +158,7 @@ class Store:
             return
 
         def write_again() -> tuple[Db, Db]:
+            """Copy the open database to its path, and return a new writer and reader for it."""
             for suffix in ("-wal", "-shm"):
                 self.path.with_name(self.path.name + suffix).unlink(missing_ok=True)
             back_up(self._writer, self.path)
@@ -174,6 +176,7 @@ class Store:
         log.error("the database %s was deleted while provd was running. provd wrote it again", self.path)
 
     async def _commit_waiting(self) -> None:
+        """Commit the queued writes in batches, and wake their callers, until none is left."""
         while self._waiting:
             writes, self._waiting = self._waiting, []
             await trio.to_thread.run_sync(self._commit, writes, limiter=self._thread)
@@ -183,7 +186,10 @@ class Store:
         self._committing = False
 
     def _commit(self, writes: Sequence[Write]) -> None:
-        """Commit all in one transaction. If that fails, as on a full disk, commit each separately."""
+        """Run the writes in one transaction, and set their results.
+
+        If that fails, as on a full disk, commit each separately.
+        """
         try:
             with transaction(self._writer):
                 for write in writes:
@@ -203,6 +209,7 @@ class Store:
             self._empty_log()
 
     def _note_trouble(self, trouble: str) -> None:
+        """Record why the last write failed (empty: it succeeded). Log when failures begin and end."""
         if trouble and not self.trouble:
             log.error("%s", trouble)
         if self.trouble and not trouble:
@@ -259,7 +266,8 @@ def open_store(path: Path) -> Iterator[Store]:
 
 
 def _forget_unkeyed_requests(db: Db) -> None:
-    """Before 0.6.0, provd stored the plain SHA-256 of requests, which can have a password.
+    """Blank the request hashes without a secret key that old releases stored with idempotency keys. Before
+    0.6.0, provd stored the plain SHA-256 of requests, which can have a password.
 
     This is no migration, because the copy from before the migrations must not have them either.
     """
@@ -271,11 +279,13 @@ def _forget_unkeyed_requests(db: Db) -> None:
 
 
 def copy_before_update(path: Path, schema: int) -> Path:
+    """Return the path of the copy that is made before a database with this schema is migrated."""
     return path.with_name(f"provd.schema-{schema}.db")
 
 
 @contextmanager
 def transaction(db: Db) -> Iterator[None]:
+    """Run the block in a write transaction: commit at its end, or roll back on any exception."""
     db.execute("BEGIN IMMEDIATE")
     try:
         yield
@@ -311,7 +321,7 @@ def schema_version(db: Db) -> int:
 
 
 def migrations() -> list[str]:
-    """The scripts `NNNN_name.sql`, in order. Never edit a released one."""
+    """Return the text of the scripts `NNNN_name.sql`, in order. Never edit a released one."""
     folder = files("provd.store") / "migrations"
     scripts = sorted((f for f in folder.iterdir() if f.name.endswith(".sql")), key=lambda f: f.name)
     return [script.read_text(encoding="utf-8") for script in scripts]
@@ -340,7 +350,10 @@ def explain(path: Path, exc: sqlite3.Error, what: str) -> StoreUnavailable | Non
 
 
 def is_full(directory: Path) -> bool:
-    """SQLite may report a full disk as an I/O error. False if the directory is not accessible."""
+    """Whether the disk of `directory` is full.
+
+    False if the directory is not accessible. SQLite may report a full disk as an I/O error.
+    """
     try:
         return disk_usage(directory).free < LEAST_ROOM
     except OSError:
@@ -348,6 +361,7 @@ def is_full(directory: Path) -> bool:
 
 
 def damaged(path: Path, found: str) -> StoreDamaged:
+    """Return the error for a damaged database, with what SQLite has `found` and how to recover."""
     return StoreDamaged(
         f"the database {path} is damaged ({' '.join(found.split())}). Stop provd. Restore a backup, or save"
         f" the readable data: sqlite3 {path} .recover | sqlite3 {path}.new"
@@ -355,19 +369,22 @@ def damaged(path: Path, found: str) -> StoreDamaged:
 
 
 def _code(exc: sqlite3.Error) -> int:
-    """The primary result code (sqlite.org/rescode.html)."""
+    """Return the primary result code of an error (sqlite.org/rescode.html)."""
     return getattr(exc, "sqlite_errorcode", sqlite3.SQLITE_ERROR) & 0xFF
 
 
 def timestamp(at: datetime) -> str:
+    """Format a time as the database stores it: ISO 8601 in UTC, with milliseconds."""
     return at.astimezone(UTC).isoformat(timespec="milliseconds")
 
 
 def moment(text: str) -> datetime:
+    """Parse a stored ISO 8601 time."""
     return datetime.fromisoformat(text)
 
 
 def optional_moment(text: str | None) -> datetime | None:
+    """Parse a stored ISO 8601 time. None stays None."""
     return None if text is None else moment(text)
 
 
@@ -383,6 +400,7 @@ def _data_version(db: Db) -> int:
 
 
 def connect(path: Path) -> Db:
+    """Open a connection in WAL mode, with full syncs, foreign keys and no implicit transactions."""
     # Explicit BEGIN and COMMIT: behaves the same from Python 3.11 to 3.14.
     db = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
     try:

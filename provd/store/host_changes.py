@@ -35,10 +35,10 @@ log = logging.getLogger("provd.fleet")
 _LOG_LEVELS = {Level.INFO: logging.INFO, Level.WARNING: logging.WARNING, Level.ERROR: logging.ERROR}
 
 MESSAGE_LIMIT = 1200
-"""Maximum characters of a message. Truncates text from machines."""
+"""The maximum number of characters of a message. It truncates text from machines."""
 
 MOST_PENDING = 1_000
-"""Activity rows to keep while the database is unavailable. Further ones are only logged."""
+"""The number of activity rows to keep while the database is unavailable. Further ones are only logged."""
 
 
 @define
@@ -50,7 +50,7 @@ class Change:
     written: list[Activity] = Factory(list)
 
     def fact(self, host_id: HostId, fact: Fact, message: str, *, level: Level = Level.INFO) -> Host:
-        """Record `fact` and return the updated host.
+        """Advance the host's state by `fact`, add its activity row, and return the updated host.
 
         A late or repeated fact is recorded, but does not change the state.
         """
@@ -90,6 +90,8 @@ class Change:
 
 
 class Fleet:
+    """The shared state of all hosts: the database, the signals for its changes, and flags in memory."""
+
     def __init__(self, store: Store, change_signal: ChangeSignal) -> None:
         self.store = store
         self.change_signal = change_signal
@@ -97,7 +99,7 @@ class Fleet:
         """Lets open pages refresh. Notify it after a change that is only in memory."""
         self.background_jobs = JobRegistry(store)
         self.authority = Authority()
-        """The recovery puts its own here, before anything is served."""
+        """Says whether provd may change machines. The self-backup replaces it before anything is served."""
         self.disarmed: set[HostId] = set()
         """Hosts whose operation is ending. They boot from disk, whatever their state in the database."""
         self.resetting: set[HostId] = set()
@@ -114,7 +116,7 @@ class Fleet:
         self.unwritten: tuple[tuple[NewActivity, datetime], ...] = ()
         """The pending rows that the database has refused, each with its time."""
         self.news_signal = ChangeSignal(change_signal)
-        """Also notifies when there are more of those."""
+        """Notifies after each change, and when `unwritten` gets more rows."""
 
     async def change(self, work: Callable[[Change], T], *, deletes_secrets: bool = False) -> T:
         """Run `work` in one transaction, like `Store.write`. After the commit, log its rows and notify tasks.
@@ -162,7 +164,7 @@ class Fleet:
         await self.change(write)
 
     def note_soon(self, new_activity: NewActivity) -> None:
-        """Like `note`, but does not wait for the disk: `serve` writes the row."""
+        """Queue an activity row without waiting for the disk. `serve` writes it."""
         if new_activity.operation_id is None and new_activity.host_id is not None:
             new_activity = evolve(new_activity, operation_id=self._operation_on(new_activity.host_id))
         if len(self._pending) < MOST_PENDING:
@@ -172,14 +174,16 @@ class Fleet:
             log.warning("activity row dropped, because the database is unavailable: %s", new_activity.message)
 
     def _operation_on(self, host_id: HostId) -> OperationId | None:
-        """The host's active operation. Looked up now, because it may change before the row is written."""
+        """Return the id of the host's active operation, or None if it has none or the database is
+        unavailable. It is looked up at once, because it may change before the row is written.
+        """
         with suppress(StoreUnavailable):
             if (holder := self.store.read(lambda db: operations.active_on(db, host_id))) is not None:
                 return holder.id
         return None
 
     async def write_pending(self) -> bool:
-        """Write the pending rows. False: the database is unavailable, and they are kept."""
+        """Write the queued activity rows. Return False, and keep them, if the database is unavailable."""
         async with self._writing_pending:
             lines = tuple(self._pending)
 
@@ -200,14 +204,14 @@ class Fleet:
             return True
 
     def preview(self, new: NewActivity, at: datetime) -> Activity:
-        """The row as it would be written, with the id 0."""
+        """Return the activity row as it would be written, with the id 0."""
         everyone = self.store.read_cached(hosts.everyone)
-        hostname = next((one.hostname for one in everyone if one.id == new.host_id), "")
+        hostname = next((host.hostname for host in everyone if host.id == new.host_id), "")
         fields = asdict(evolve(new, message=one_line(new.message, MESSAGE_LIMIT)))
         return Activity(id=0, at=at, hostname=hostname, **fields)
 
     async def serve(self) -> None:
-        """Write pending rows as they arrive, until cancelled."""
+        """Write queued activity rows as they arrive, until cancelled."""
         while True:
             changed = self._pending_signal.next()
             if not await self.write_pending():
@@ -225,7 +229,10 @@ class Fleet:
         return await self.found(host_id, read)
 
     async def found(self, host_id: HostId, read: Callable[[Db], T | None]) -> T:
-        """Wait until `read` finds something. It is called after each activity row of the host."""
+        """Wait until `read` returns something other than None, and return that.
+
+        It is called at once, and after each activity row of the host.
+        """
         signal = self._host_signals.setdefault(host_id, ChangeSignal())
         while True:
             changed = signal.next()
@@ -234,12 +241,12 @@ class Fleet:
             await changed.wait()
 
     def boots(self, host: Host) -> Boots:
-        """What `host` may boot now."""
+        """Return what `host` may boot now: the installer or its local disk."""
         offered = self.offers_installer(host) and host.id not in self.resetting
         return Boots.INSTALLER if offered else Boots.LOCAL_DISK
 
     def offers_installer(self, host: Host) -> bool:
-        """Whether its operation waits until the installer has its answer file."""
+        """Whether the host is armed, and its operation waits until the installer has its answer file."""
         waits = BOOTS[host.state] is Boots.INSTALLER and not self.withholds(host.id)
         return waits and host.is_armed(now())
 
@@ -248,6 +255,7 @@ class Fleet:
         return host_id in self.disarmed or bool(self.authority.refusal)
 
     def host(self, host_id: HostId | None) -> Host:
+        """Read a host from the database. Raises `NotFound`, also for the None of a removed host."""
         if host_id is None:
             raise NotFound("the host of this operation was removed")
         return self.store.read(lambda db: hosts.get(db, host_id))

@@ -15,6 +15,7 @@ PARSER.forbid_extra_keys = False  # a newer version of provd may have stored mor
 
 @lru_cache(maxsize=1024)
 def options_to_json(options: HostOptions) -> str:
+    """Return the options as JSON, without those that have their default."""
     return json.dumps(attrs.asdict(options, filter=differs), default=str)  # IP addresses
 
 

@@ -18,10 +18,13 @@ from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
 
 ALL = -1
-"""No limit (SQLite)."""
+"""The value with which SQLite's LIMIT has no limit."""
 
 SIGHTINGS_KEPT = 256
-"""Limit for unknown machines, because MACs can be forged. Ignored ones have a separate, equal limit."""
+"""The maximum number of unknown machines, because MACs can be forged.
+
+Ignored ones have a separate, equal limit.
+"""
 
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
@@ -31,11 +34,14 @@ _HOST = """
       FROM hosts AS h
 """
 _LISTED = f"{_HOST} WHERE server_type != '{TEST_MACHINE}'"
-"""A test machine is found only by its ID and its MAC address."""
+"""The query for all hosts except test machines, which are found only by ID and MAC address."""
 
 
 def register(db: Db, hostname: str, mac: Mac, server_type: str, options: HostOptions, at: datetime) -> Host:
-    """Raises `Conflict` with the host that already uses the MAC or name."""
+    """Add a host, and remove its MAC from the unknown machines.
+
+    Raises `Conflict` with the host that already uses the MAC or name.
+    """
     taken = db.execute(
         "SELECT hostname, mac FROM hosts WHERE mac = ? OR hostname = ?", (str(mac), hostname)
     ).fetchone()
@@ -63,62 +69,68 @@ def get(db: Db, host_id: HostId) -> Host:
     row = db.execute(f"{_HOST} WHERE h.id = ?", (host_id,)).fetchone()
     if row is None:
         raise NotFound(f"host {host_id} not found")
-    return _host(row)
+    return _host_from_row(row)
 
 
 def named(db: Db, hostname: str) -> Host:
+    """Return the host with this name. Raises `NotFound`, which lists the registered names."""
     row = db.execute(f"{_LISTED} AND hostname = ?", (hostname,)).fetchone()
     if row is None:
         known = ", ".join(sorted(hostnames(db))) or "none"
         raise NotFound(f"host {hostname!r} not found. Registered hosts: {known}")
-    return _host(row)
+    return _host_from_row(row)
 
 
 def find_by_mac(db: Db, macs: Iterable[Mac]) -> list[Host]:
-    """All hosts with one of `macs`, without duplicates."""
+    """Return all hosts with one of `macs`, without duplicates."""
     marks = [str(mac) for mac in macs]
     rows = db.execute(f"{_HOST} WHERE mac IN ({','.join('?' * len(marks))}) ORDER BY h.id", marks)
-    return [_host(row) for row in rows]
+    return [_host_from_row(row) for row in rows]
 
 
 def everyone(db: Db) -> list[Host]:
+    """Return all hosts except test machines, sorted by name."""
     return page(db, ALL)
 
 
 def page(db: Db, limit: int, after: str = "") -> list[Host]:
-    """The next `limit` hosts after the name `after`, sorted by name."""
+    """Return the next `limit` hosts after the name `after`, sorted by name."""
     rows = db.execute(f"{_LISTED} AND hostname > ? ORDER BY hostname LIMIT ?", (after, limit))
-    return [_host(row) for row in rows]
+    return [_host_from_row(row) for row in rows]
 
 
 def some(db: Db, host_ids: Iterable[HostId]) -> list[Host]:
-    """The existing hosts among `host_ids`, sorted by name."""
+    """Return the existing hosts among `host_ids`, sorted by name."""
     wanted = json.dumps(list(host_ids))
     rows = db.execute(f"{_LISTED} AND h.id IN (SELECT value FROM json_each(?)) ORDER BY hostname", (wanted,))
-    return [_host(row) for row in rows]
+    return [_host_from_row(row) for row in rows]
 
 
 def hostnames(db: Db) -> set[str]:
+    """Return the names of all hosts except test machines, in lower case."""
     rows = db.execute("SELECT hostname FROM hosts WHERE server_type != ?", (TEST_MACHINE,))
     return {row["hostname"].lower() for row in rows}
 
 
 def set_state(db: Db, host_id: HostId, state: State, at: datetime) -> None:
-    """Outside the states that boot the installer, nothing stays armed."""
+    """Set the host's state, and disarm it unless that state boots the installer."""
     db.execute("UPDATE hosts SET state = ?, state_since = ? WHERE id = ?", (state, timestamp(at), host_id))
     if BOOTS[state] is not Boots.INSTALLER:
         disarm(db, host_id)
 
 
 def arm(db: Db, host_id: HostId, until: datetime) -> None:
+    """Allow the host to PXE boot the installer until this time."""
     db.execute("UPDATE hosts SET armed_until = ? WHERE id = ?", (timestamp(until), host_id))
 
 
 def disarm(db: Db, host_id: HostId) -> None:
+    """End the host's permission to PXE boot the installer."""
     db.execute("UPDATE hosts SET armed_until = NULL WHERE id = ?", (host_id,))
 
 
 def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
+    """Replace the host's options. If `address` changes, the new one counts as not used yet."""
     db.execute(
         """UPDATE hosts SET options = :new, address_used_at = iif(
                 json_extract(options, '$.address') IS json_extract(:new, '$.address'), address_used_at, NULL)
@@ -128,7 +140,10 @@ def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
 
 
 def use_address(db: Db, host_id: HostId, at: datetime) -> None:
-    """A system of the host has its option `address`. Later changes on the node win over that option."""
+    """Record that a system of the host has used its option `address`, if it has that option.
+
+    Later changes on the node win over the option.
+    """
     db.execute(
         "UPDATE hosts SET address_used_at = ? WHERE id = ? AND json_extract(options, '$.address') NOT NULL",
         (timestamp(at), host_id),
@@ -140,12 +155,16 @@ def rename(db: Db, host_id: HostId, hostname: str) -> None:
 
 
 def set_mac(db: Db, host_id: HostId, mac: Mac) -> None:
+    """Change the host's MAC, and remove the new one from the unknown machines."""
     db.execute("UPDATE hosts SET mac = ? WHERE id = ?", (str(mac), host_id))
     db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
 
 
 def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
-    """Another machine takes the place of the host. No other host may have its MAC."""
+    """Give the host the MAC of another machine, and forget its memory size.
+
+    No other host may have that MAC.
+    """
     db.execute("UPDATE hosts SET mac = ?, memory_mib = NULL WHERE id = ?", (str(mac), host_id))
     db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
 
@@ -155,7 +174,7 @@ def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
 
 
 def protect(db: Db, host_id: HostId, reason: str) -> None:
-    """An empty reason ends the protection."""
+    """Store why the host is protected. An empty reason ends the protection."""
     db.execute("UPDATE hosts SET protected = ? WHERE id = ?", (reason, host_id))
 
 
@@ -166,7 +185,10 @@ def set_layout(db: Db, host_id: HostId, layout: Layout | None) -> None:
 def set_address(
     db: Db, host_id: HostId, ip: IPAddress, hardware_id: str, memory_mib: int | None = None
 ) -> None:
-    """Store the data from the first-boot report. Older scripts do not report the memory."""
+    """Store the IP address, hardware ID and memory size from the first-boot report.
+
+    Older scripts do not report the memory, so None keeps the known value.
+    """
     db.execute(
         """UPDATE hosts SET ip = ?, hardware_id = ?, memory_mib = coalesce(?, memory_mib) WHERE id = ?""",
         (str(ip), hardware_id, memory_mib, host_id),
@@ -186,7 +208,7 @@ def set_host_keys(db: Db, host_id: HostId, keys: tuple[str, ...]) -> None:
 
 
 def host_keys(db: Db, host_id: HostId) -> tuple[str, ...]:
-    """The SSH host keys reported by the current installation, as lines of `.pub` files."""
+    """Return the SSH host keys that the current installation has reported, as lines of `.pub` files."""
     row = db.execute("SELECT host_keys FROM hosts WHERE id = ?", (host_id,)).fetchone()
     return tuple(json.loads(row["host_keys"])) if row is not None else ()
 
@@ -196,7 +218,10 @@ def remove(db: Db, host_id: HostId) -> None:
 
 
 def was_removed(db: Db, host_id: HostId) -> bool:
-    """False for an ID that this database has not given out yet, as when it is new or from a backup."""
+    """Whether a host had this ID and was deleted.
+
+    False for an ID that this database has not given out yet, as when it is new or from a backup.
+    """
     query = """SELECT 1 FROM sqlite_sequence
                 WHERE name = 'hosts' AND seq >= :id AND :id NOT IN (SELECT id FROM hosts)"""
     return db.execute(query, {"id": host_id}).fetchone() is not None
@@ -209,12 +234,12 @@ def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
     the machines of test installations.
     """
     new = []
-    for one in heard:
-        if db.execute("SELECT 1 FROM selftests WHERE mac = ?", (str(one.mac),)).fetchone() is not None:
+    for sighting in heard:
+        if db.execute("SELECT 1 FROM selftests WHERE mac = ?", (str(sighting.mac),)).fetchone() is not None:
             continue
         known = db.execute(
             "SELECT label FROM sightings WHERE mac = :mac UNION ALL SELECT '' FROM hosts WHERE mac = :mac",
-            {"mac": str(one.mac)},
+            {"mac": str(sighting.mac)},
         ).fetchone()
         db.execute(
             """INSERT INTO sightings (mac, address, via, first_seen, last_seen, times, firmware, label)
@@ -224,24 +249,27 @@ def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
                   SET address = :address, via = :via, last_seen = :last_seen, times = times + :times,
                       label = :label, firmware = CASE :firmware WHEN '' THEN firmware ELSE :firmware END""",
             {
-                "mac": str(one.mac),
-                "address": one.address,
-                "via": one.via,
-                "first_seen": timestamp(one.first_seen),
-                "last_seen": timestamp(one.last_seen),
-                "times": one.times,
-                "firmware": one.firmware,
-                "label": best_label(one.label, known["label"] if known is not None else ""),
+                "mac": str(sighting.mac),
+                "address": sighting.address,
+                "via": sighting.via,
+                "first_seen": timestamp(sighting.first_seen),
+                "last_seen": timestamp(sighting.last_seen),
+                "times": sighting.times,
+                "firmware": sighting.firmware,
+                "label": best_label(sighting.label, known["label"] if known is not None else ""),
             },
         )
         if known is None:
-            new.append(one)
+            new.append(sighting)
     _forget_oldest_sightings(db)
     return new
 
 
 def ignore_sighting(db: Db, mac: Mac, ignored: bool) -> bool:
-    """Returns whether the value changed. Raises `NotFound` for a machine that is not listed as unknown."""
+    """Set whether an unknown machine is ignored, and return whether that changed.
+
+    Raises `NotFound` for a machine that is not listed as unknown.
+    """
     row = db.execute("SELECT ignored FROM sightings WHERE mac = ?", (str(mac),)).fetchone()
     if row is None:
         raise NotFound(f"unknown machine {mac} not found")
@@ -264,22 +292,24 @@ def _forget_oldest_sightings(db: Db, present: Mac | None = None) -> None:
 
 
 def has_network_booted(db: Db, mac: Mac) -> bool:
+    """Whether the NIC with this MAC has ever fetched a host's PXE boot script."""
     return db.execute("SELECT 1 FROM network_boots WHERE mac = ?", (str(mac),)).fetchone() is not None
 
 
 def label_seen(db: Db, mac: Mac) -> str:
-    """What an unregistered machine reported as its serial number or UUID; empty: unknown."""
+    """Return the serial number or UUID that an unregistered machine has reported. Empty: unknown."""
     row = db.execute("SELECT label FROM sightings WHERE mac = ?", (str(mac),)).fetchone()
     return row["label"] if row is not None else ""
 
 
 def sightings(db: Db) -> list[Sighting]:
+    """Return the unregistered machines that have contacted provd, the last seen first."""
     rows = db.execute("SELECT * FROM sightings ORDER BY last_seen DESC, mac")
     return [from_row(row, Sighting) for row in rows]
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def _host(row: sqlite3.Row) -> Host:
+def _host_from_row(row: sqlite3.Row) -> Host:
     return Host(
         id=HostId(row["id"]),
         hostname=row["hostname"],

@@ -24,10 +24,10 @@ class NewImage:
     """A newly imported image."""
 
     name: str
-    """Also the name of its directory, and used in URLs: "proxmox-ve_9.2-1"."""
+    """The name of the image and of its directory, also used in URLs: "proxmox-ve_9.2-1"."""
     product: str
     release: str
-    """From the ISO: "9.2-1"."""
+    """The release that the ISO states: "9.2-1"."""
     sha256: str
     """SHA-256 of the original ISO, as published by Proxmox."""
     size: int
@@ -50,7 +50,10 @@ class Image(NewImage):
 
 
 def add(db: Db, image: NewImage, at: datetime) -> Image:
-    """The first image of a product becomes its default. Raises `Conflict` if the name is in use."""
+    """Store an image and return it.
+
+    The first image of a product becomes its default. Raises `Conflict` if the name is in use.
+    """
     if find(db, image.name) is not None:
         raise Conflict(f"the image {image.name} already exists. Remove it first or use another name")
     cursor = db.execute(
@@ -73,7 +76,10 @@ def add(db: Db, image: NewImage, at: datetime) -> Image:
 
 
 def set_files(db: Db, image_id: int, new: NewImage) -> Image:
-    """After its ISO was imported again: another release of provd may prepare it differently."""
+    """Update the offset and checksum of an image's prepared ISO after it was imported again.
+
+    Another release of provd may prepare it differently.
+    """
     db.execute(
         "UPDATE images SET mode_offset = ?, prepared_sha256 = ? WHERE id = ?",
         (new.mode_offset, new.prepared_sha256, image_id),
@@ -85,12 +91,12 @@ def get(db: Db, image_id: int) -> Image:
     row = db.execute(f"{_IMAGES} WHERE id = ?", (image_id,)).fetchone()
     if row is None:
         raise NotFound(f"image {image_id} not found")
-    return _image(row)
+    return _image_from_row(row)
 
 
 def find(db: Db, name: str) -> Image | None:
     row = db.execute(f"{_IMAGES} WHERE name = ?", (name,)).fetchone()
-    return _image(row) if row is not None else None
+    return _image_from_row(row) if row is not None else None
 
 
 def named(db: Db, name: str) -> Image:
@@ -102,18 +108,18 @@ def named(db: Db, name: str) -> Image:
 
 
 def everything(db: Db) -> list[Image]:
-    """Newest first."""
-    return [_image(row) for row in db.execute(f"{_IMAGES} ORDER BY imported_at DESC, id DESC")]
+    """Return all images, newest first."""
+    return [_image_from_row(row) for row in db.execute(f"{_IMAGES} ORDER BY imported_at DESC, id DESC")]
 
 
 def default(db: Db, product: Product = Product.PVE) -> Image | None:
-    """None if there are no images of the product."""
+    """Return the product's default image, or None if it has no images."""
     row = db.execute(f"{_IMAGES} WHERE is_default = 1 AND product = ?", (product,)).fetchone()
-    return _image(row) if row is not None else None
+    return _image_from_row(row) if row is not None else None
 
 
 def set_default(db: Db, image_id: int) -> None:
-    """For the product of the image."""
+    """Make the image the default of its product."""
     db.execute(
         """UPDATE images SET is_default = 0
             WHERE is_default = 1 AND product = (SELECT product FROM images WHERE id = ?)""",
@@ -123,7 +129,10 @@ def set_default(db: Db, image_id: int) -> None:
 
 
 def remove(db: Db, image_id: int) -> None:
-    """Raises `Conflict` while an operation uses it, or if it is the default and its product has others."""
+    """Delete the row of an image.
+
+    Raises `Conflict` while an operation uses it, or if it is the default and its product has others.
+    """
     image = get(db, image_id)
     user = db.execute(
         "SELECT id, hostname FROM operations WHERE image_id = ? AND outcome IS NULL", (image_id,)
@@ -133,12 +142,12 @@ def remove(db: Db, image_id: int) -> None:
             f"{image.name} is being installed on {user['hostname']} (operation {user['id']}). "
             "Wait for the operation or cancel it first"
         )
-    if image.is_default and any(one.product == image.product for one in everything(db) if one != image):
+    if image.is_default and any(other.product == image.product for other in everything(db) if other != image):
         raise Conflict(f"{image.name} is the default image. Set another default first")
     db.execute("DELETE FROM images WHERE id = ?", (image_id,))
 
 
-def _image(row: sqlite3.Row) -> Image:
+def _image_from_row(row: sqlite3.Row) -> Image:
     return Image(
         id=row["id"],
         name=row["name"],
@@ -156,16 +165,20 @@ def _image(row: sqlite3.Row) -> Image:
 
 
 def set_proven(db: Db, operation_id: OperationId) -> None:
-    """The system that this operation has installed works. That does not outweigh a test, which sees more."""
+    """Record that the image which this operation has installed works.
+
+    That does not outweigh a failed test installation, which checks more.
+    """
     db.execute(f"{_PROVE} WHERE NOT is_wrong", (False, operation_id))
 
 
 def set_tested(db: Db, operation_id: OperationId, *, is_wrong: bool) -> None:
+    """Record whether a test installation has found its image to be faulty."""
     db.execute(_PROVE, (is_wrong, operation_id))
 
 
 def installed(db: Db) -> dict[HostId, Image]:
-    """The image of each host's last rebuild, if that has installed it."""
+    """Return the image of each host's last rebuild, if that rebuild has installed it."""
     rows = db.execute(
         f"""SELECT h.id AS host_id, images.* FROM hosts AS h
             CROSS JOIN operations AS o ON o.id =
@@ -176,4 +189,4 @@ def installed(db: Db) -> dict[HostId, Image]:
                            WHERE operation_id = o.id AND name = 'install' AND outcome = 'done')
         """
     )
-    return {row["host_id"]: _image(row) for row in rows}
+    return {row["host_id"]: _image_from_row(row) for row in rows}

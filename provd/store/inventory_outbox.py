@@ -11,6 +11,8 @@ from provd.store.rows import from_row
 
 @frozen(kw_only=True)
 class Pending:
+    """A registration of a host that is not delivered to the inventory yet."""
+
     host_id: HostId
     hardware_id: str
     hostname: str
@@ -44,7 +46,7 @@ def put(db: Db, pending: Pending) -> None:
 
 
 def everything(db: Db) -> list[Pending]:
-    """Sorted by next attempt."""
+    """Return all pending registrations, sorted by their next attempt."""
     return [from_row(row, Pending) for row in db.execute("SELECT * FROM registrations ORDER BY next_try_at")]
 
 
@@ -54,6 +56,7 @@ def of_host(db: Db, host_id: HostId) -> Pending | None:
 
 
 def delivered(db: Db, host_id: HostId) -> None:
+    """Remove the host's registration from the outbox."""
     db.execute("DELETE FROM registrations WHERE host_id = ?", (host_id,))
 
 
@@ -63,6 +66,7 @@ def retry_all(db: Db, at: datetime) -> None:
 
 
 def failed(db: Db, host_id: HostId, error: str, next_try_at: datetime) -> None:
+    """Count a failed delivery of the host's registration, and schedule the next attempt."""
     db.execute(
         """UPDATE registrations SET attempts = attempts + 1, last_error = ?, next_try_at = ?
             WHERE host_id = ?""",

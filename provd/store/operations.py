@@ -22,7 +22,7 @@ from provd.store import hosts
 from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
 
 DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
-"""Seconds."""
+"""The upper bounds of the buckets of `durations`, in seconds."""
 
 _COLUMNS = (
     "id, host_id, hostname, kind, started_by, started_at, paused, ending, outcome, cause, evidence, advice, "
@@ -64,7 +64,7 @@ def open_(db: Db, host: Host, kind: Kind, started_by: str, at: datetime, test_mi
 
 
 def busy(db: Db, host: Host) -> str | None:
-    """A message with the host's running operation, or None."""
+    """Return a message that names the host's running operation, or None if it has none."""
     holder = active_on(db, host.id)
     if holder is None:
         return None
@@ -92,7 +92,7 @@ def decide(db: Db, operation: Operation, outcome: Outcome, reason: Reason = UNEX
 
 
 def close(db: Db, operation_id: OperationId, outcome: Outcome, reason: Reason, at: datetime) -> None:
-    """Write the outcome. The lock is free and the secrets are gone in the same instant."""
+    """Write the outcome of an active operation. That frees its lock and deletes its secrets at once."""
     db.execute(
         """UPDATE operations SET outcome = ?, cause = ?, evidence = ?, advice = ?, finished_at = ?
             WHERE id = ? AND outcome IS NULL""",
@@ -108,21 +108,25 @@ def close(db: Db, operation_id: OperationId, outcome: Outcome, reason: Reason, a
 
 
 def pause_active(db: Db, reason: str, states: Collection[State] = ALL_STATES) -> list[Operation]:
-    """Pause the active operations of all hosts in these states, and disarm them. Returns those that were not
-    paused before."""
+    """Pause the active operations of all hosts in these states, and disarm those hosts.
+
+    Return the operations that were not paused before.
+    """
     paused = [
-        one
-        for one in active(db)
-        if not one.paused and (one.host_id is None or hosts.get(db, one.host_id).state in states)
+        operation
+        for operation in active(db)
+        if not operation.paused
+        and (operation.host_id is None or hosts.get(db, operation.host_id).state in states)
     ]
-    for one in paused:
-        db.execute("UPDATE operations SET paused = ? WHERE id = ?", (reason, one.id))
-        if one.host_id is not None:
-            hosts.disarm(db, one.host_id)
+    for operation in paused:
+        db.execute("UPDATE operations SET paused = ? WHERE id = ?", (reason, operation.id))
+        if operation.host_id is not None:
+            hosts.disarm(db, operation.host_id)
     return paused
 
 
 def pause_note(operation: Operation, reason: str) -> NewActivity:
+    """Return the activity row that tells the operator why an operation is paused."""
     return NewActivity(
         event=Event.OPERATION_PAUSED,
         message=f"paused: {reason}. Check the host, then resume or cancel the operation",
@@ -133,7 +137,7 @@ def pause_note(operation: Operation, reason: str) -> NewActivity:
 
 
 def resume(db: Db, operation_id: OperationId) -> Operation:
-    """Raises `Conflict` if it is not paused."""
+    """End the pause of an operation, and return it. Raises `Conflict` if it is not paused."""
     operation = get(db, operation_id)
     if not operation.active or not operation.paused:
         raise Conflict(f"operation {operation_id} is not paused")
@@ -145,40 +149,45 @@ def get(db: Db, operation_id: OperationId) -> Operation:
     row = db.execute(f"{_OPERATION} WHERE id = ?", (operation_id,)).fetchone()
     if row is None:
         raise NotFound(f"operation {operation_id} not found")
-    return _operation(row)
+    return _operation_from_row(row)
 
 
 def several(db: Db, ids: Iterable[OperationId]) -> list[Operation]:
+    """Return the existing operations among `ids`."""
     query = f"{_OPERATION} WHERE id IN (SELECT value FROM json_each(?))"
-    return [_operation(row) for row in db.execute(query, (json.dumps(list(ids)),))]
+    return [_operation_from_row(row) for row in db.execute(query, (json.dumps(list(ids)),))]
 
 
 def active_on(db: Db, host_id: HostId) -> Operation | None:
+    """Return the host's operation that has no outcome yet, or None."""
     row = db.execute(f"{_OPERATION} WHERE host_id = ? AND outcome IS NULL", (host_id,)).fetchone()
-    return _operation(row) if row is not None else None
+    return _operation_from_row(row) if row is not None else None
 
 
 def active(db: Db) -> list[Operation]:
+    """Return all operations that have no outcome yet, oldest first."""
     # "+id" makes SQLite use the index. Otherwise it reads the whole table.
-    return [_operation(row) for row in db.execute(f"{_OPERATION} WHERE outcome IS NULL ORDER BY +id")]
+    return [
+        _operation_from_row(row) for row in db.execute(f"{_OPERATION} WHERE outcome IS NULL ORDER BY +id")
+    ]
 
 
 def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operation]:
-    """The latest operations, newest first; optionally of one host."""
+    """Return the latest `limit` operations, newest first, optionally of one host."""
     if host_id is None:
         rows = db.execute(f"{_OPERATION} ORDER BY id DESC LIMIT ?", (limit,))
     else:
         rows = db.execute(f"{_OPERATION} WHERE host_id = ? ORDER BY id DESC LIMIT ?", (host_id, limit))
-    return [_operation(row) for row in rows]
+    return [_operation_from_row(row) for row in rows]
 
 
 def last_failed(db: Db) -> Operation | None:
     row = db.execute(f"{_OPERATION} WHERE outcome = 'failed' ORDER BY id DESC LIMIT 1").fetchone()
-    return _operation(row) if row is not None else None
+    return _operation_from_row(row) if row is not None else None
 
 
 def latest_of_each(db: Db, limit: int, host_ids: Iterable[HostId]) -> dict[HostId, list[Operation]]:
-    """The latest `limit` operations of each host, newest last."""
+    """Return the latest `limit` operations of each host, newest last."""
     wanted = json.dumps(list(host_ids))
     # A window function would read every operation of these hosts.
     rows = db.execute(
@@ -188,14 +197,14 @@ def latest_of_each(db: Db, limit: int, host_ids: Iterable[HostId]) -> dict[HostI
              ORDER BY id""",
         (wanted, limit),
     )
-    found: dict[HostId, list[Operation]] = {}
+    by_host: dict[HostId, list[Operation]] = {}
     for row in rows:
-        found.setdefault(HostId(row["host_id"]), []).append(_operation(row))
-    return found
+        by_host.setdefault(HostId(row["host_id"]), []).append(_operation_from_row(row))
+    return by_host
 
 
 def done_among(db: Db, newest: int) -> tuple[int, int]:
-    """The id of the latest operation, and how many of the `newest` succeeded."""
+    """Return the id of the latest operation, and how many of the `newest` operations have succeeded."""
     row = db.execute(
         """SELECT coalesce(max(id), 0) AS latest, count(CASE outcome WHEN 'done' THEN 1 END) AS done
              FROM (SELECT id, outcome FROM operations ORDER BY id DESC LIMIT ?)""",
@@ -205,7 +214,10 @@ def done_among(db: Db, newest: int) -> tuple[int, int]:
 
 
 def durations(db: Db) -> dict[tuple[Kind, Outcome], tuple[list[int], float]]:
-    """Finished operations by kind and outcome: how many took how long, and all their seconds."""
+    """Return a histogram of the durations of finished operations, for each kind and outcome.
+
+    Each has the counts per bucket of `DURATION_BOUNDS`, one count for longer ones, and the total seconds.
+    """
     columns = ", ".join(
         f"sum(seconds > {low} AND seconds <= {high})"
         for low, high in pairwise(["-9e999", *DURATION_BOUNDS, "9e999"])
@@ -221,10 +233,12 @@ def durations(db: Db) -> dict[tuple[Kind, Outcome], tuple[list[int], float]]:
 
 
 def locks(db: Db) -> dict[str, OperationId]:
+    """Return the operation that holds each lock, by the name of the lock."""
     return {row["name"]: OperationId(row["operation_id"]) for row in db.execute("SELECT * FROM locks")}
 
 
 def keep_key(db: Db, operation_id: OperationId, key: SealedKey) -> None:
+    """Store the temporary SSH key of an operation, unless it has ended."""
     db.execute(
         "UPDATE operations SET public_key = ?, sealed_key = ? WHERE id = ? AND outcome IS NULL",
         (key.public_line, key.sealed, operation_id),
@@ -232,6 +246,7 @@ def keep_key(db: Db, operation_id: OperationId, key: SealedKey) -> None:
 
 
 def key(db: Db, operation_id: OperationId) -> SealedKey | None:
+    """Return the operation's temporary SSH key, or None if it has none or has ended."""
     row = db.execute("SELECT public_key, sealed_key FROM operations WHERE id = ?", (operation_id,)).fetchone()
     if row is None or row["sealed_key"] is None:
         return None
@@ -248,6 +263,7 @@ def keep_answer(
     management_mac: Mac,
     at: datetime,
 ) -> None:
+    """Store the encrypted answer file that an active operation has sent, and who got it."""
     db.execute(
         """UPDATE operations
               SET sealed_answer = ?, answered_to = ?, management_mac = ?, answered_at = ?, answers_served = 1
@@ -257,12 +273,13 @@ def keep_answer(
 
 
 def management_mac(db: Db, operation_id: OperationId) -> Mac | None:
-    """The management NIC in the answer file."""
+    """Return the MAC of the management NIC in the operation's answer file, or None before one is sent."""
     row = db.execute("SELECT management_mac FROM operations WHERE id = ?", (operation_id,)).fetchone()
     return Mac(row["management_mac"]) if row is not None and row["management_mac"] else None
 
 
 def answer(db: Db, operation_id: OperationId) -> ServedAnswer | None:
+    """Return the answer file that the operation has sent, or None if it has sent none or has ended."""
     row = db.execute(
         """SELECT sealed_answer, answered_at, answered_to, answers_served FROM operations
             WHERE id = ? AND sealed_answer IS NOT NULL""",
@@ -281,17 +298,18 @@ def answer(db: Db, operation_id: OperationId) -> ServedAnswer | None:
 
 
 def has_installed_since(db: Db, host_id: HostId, first: OperationId) -> bool:
-    """Whether an installer has got its answer file in that operation or a later one."""
+    """Whether an installer on the host has got its answer file in operation `first` or a later one."""
     query = "SELECT 1 FROM operations WHERE host_id = ? AND id >= ? AND answered_at IS NOT NULL"
     return db.execute(query, (host_id, first)).fetchone() is not None
 
 
 def count_answer(db: Db, operation_id: OperationId) -> None:
+    """Count that the operation's answer file was sent once more."""
     db.execute("UPDATE operations SET answers_served = answers_served + 1 WHERE id = ?", (operation_id,))
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def _operation(row: sqlite3.Row) -> Operation:
+def _operation_from_row(row: sqlite3.Row) -> Operation:
     return Operation(
         id=OperationId(row["id"]),
         host_id=row["host_id"],
@@ -309,14 +327,16 @@ def _operation(row: sqlite3.Row) -> Operation:
 
 
 def set_image(db: Db, operation_id: OperationId, image_id: int) -> None:
-    """What this operation installs, whatever becomes the default meanwhile."""
+    """Record the image that this operation installs, whatever becomes the default meanwhile."""
     db.execute("UPDATE operations SET image_id = ? WHERE id = ?", (image_id, operation_id))
 
 
 def image_of(db: Db, operation_id: OperationId) -> int | None:
+    """Return the id of the image that the operation installs, or None."""
     row = db.execute("SELECT image_id FROM operations WHERE id = ?", (operation_id,)).fetchone()
     return row["image_id"] if row is not None else None
 
 
 def last_kind(db: Db, host_id: HostId) -> Kind | None:
-    return next((one.kind for one in latest(db, 1, host_id=host_id)), None)
+    """Return the kind of the host's latest operation, or None if it had none."""
+    return next((operation.kind for operation in latest(db, 1, host_id=host_id)), None)

@@ -13,7 +13,7 @@ SQLITE_VERSION = sqlite3.sqlite_version
 
 @contextmanager
 def open_read_only(path: Path) -> Iterator[Db]:
-    """All queries see the same state. Raises `StoreError`."""
+    """Yield a read-only connection on which all queries see the same state. Raises `StoreError`."""
     try:
         path.stat()  # SQLite does not say why it cannot open a file.
         with_log = path.with_name(f"{path.name}-wal").exists()

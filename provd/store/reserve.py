@@ -13,7 +13,7 @@ log = logging.getLogger("provd.store")
 
 FILE = "reserved-space"
 RESERVED = 4 << 20
-"""Bytes."""
+"""The size of the reserve, in bytes."""
 
 
 def free_reserve(state_dir: Path) -> None:

@@ -18,13 +18,14 @@ from provd.system.files import sync_path
 REASON = "the database was restored from a backup"
 
 KEPT = "provd.before-restore.db"
-"""The replaced database. Those of earlier restores get a number."""
+"""The file name of the replaced database. Those of earlier restores get a number."""
 
 
 def restore(backup: Path, database: Path, *, original: Path | None = None) -> Sequence[Operation]:
-    """Returns the paused operations. provd must not run. Errors name `original` if `backup` is its copy.
+    """Replace `database` with a migrated copy of `backup`, and return its operations, which are paused.
 
-    Raises `StoreError`. In that case `database` is unchanged.
+    provd must not run. Everyone is signed out. Errors name `original` if `backup` is its copy. Raises
+    `StoreError`. In that case `database` is unchanged.
     """
     new = database.with_name("provd.restored.db")
     try:
@@ -48,13 +49,16 @@ def restore(backup: Path, database: Path, *, original: Path | None = None) -> Se
         cause = exc.__cause__ if isinstance(exc.__cause__, sqlite3.Error) else exc
         raise StoreError(f"cannot restore {original or backup}: {cause}") from exc
     finally:
-        for unfinished_step in _files(new):
-            unfinished_step.unlink(missing_ok=True)
+        for file in _files(new):
+            file.unlink(missing_ok=True)
     return paused
 
 
 def _keep(database: Path) -> None:
-    """Link the current database to `KEPT`. Its write-ahead log must not be applied to the new one."""
+    """Link the current database to `KEPT`, and give an earlier file of that name a number.
+
+    Its write-ahead log moves too, because it must not be applied to the new database.
+    """
     kept = database.with_name(KEPT)
     older = next(path for n in count(1) if not (path := kept.with_suffix(f".{n}.db")).exists())
     for file, target in zip(_files(kept), _files(older), strict=True):
@@ -67,4 +71,5 @@ def _keep(database: Path) -> None:
 
 
 def _files(database: Path) -> list[Path]:
+    """Return the paths of a database, its write-ahead log and its shared-memory file."""
     return [database.with_name(f"{database.name}{suffix}") for suffix in ("", "-wal", "-shm")]

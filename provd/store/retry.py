@@ -18,7 +18,7 @@ LONGEST_DELAY = 15 * 60.0
 
 
 def retry_delay(attempts: int) -> float:
-    """Seconds to wait after this many failed attempts: 5, 10, 20 and so on, up to 15 minutes."""
+    """Return the seconds to wait after this many failed attempts: 5, 10, 20 and so on, up to 15 minutes."""
     doublings = min(max(attempts - 1, 0), 32)
     return min(FIRST_DELAY * 2.0**doublings, LONGEST_DELAY)
 

@@ -35,7 +35,7 @@ from provd.system.files import sync_path
 log = logging.getLogger("provd.store")
 
 LONGEST_ABSENCE = 300.0
-"""Seconds. After a longer stop, provd does not continue without an operator."""
+"""The seconds of downtime after which provd does not continue without an operator."""
 SAVE_SECONDS = 10.0
 NOTE_SECONDS = 60.0
 
@@ -46,7 +46,7 @@ SHARED_MEMORY = Path("/dev/shm")  # noqa: S108  # `runtime_dir` checks who owns 
 
 
 def runtime_dir(environ: Mapping[str, str]) -> Path:
-    """A directory in memory: systemd's RuntimeDirectory=, else one of this user's own."""
+    """Return a directory in memory: systemd's RuntimeDirectory=, or else one for this user in /dev/shm."""
     if given := environ.get("RUNTIME_DIRECTORY"):
         return Path(given.partition(":")[0])
     return SHARED_MEMORY / f"provd-{os.geteuid()}"
@@ -62,6 +62,8 @@ class Doubt:
 
 
 class RunMarker:
+    """The files with which the next start can tell whether the database is current."""
+
     def __init__(self, directory: Path, store: Store) -> None:
         name = sha256(bytes(store.path.resolve())).hexdigest()[:16]
         self._path = directory / f"{name}.json"
@@ -71,7 +73,7 @@ class RunMarker:
         self._trouble = False
 
     def doubt(self) -> Doubt | None:
-        """None: the database is the one that provd used minutes ago."""
+        """Return why the database may be out of date, or None if provd used this one minutes ago."""
         try:
             if self._path.parent.stat().st_uid != os.geteuid():
                 raise PermissionError(f"{self._path.parent} belongs to another user")
@@ -94,6 +96,10 @@ class RunMarker:
         return None
 
     def _doubt_after_restart(self) -> Doubt | None:
+        """Like `doubt`, without a marker in memory: read and delete the note in the state directory.
+
+        Only a recent note in a container is trusted, and fully only after a clean shutdown.
+        """
         try:
             last = json.loads(self._note.read_text())
             # From now on, a copy of the state directory has no note.
@@ -112,20 +118,24 @@ class RunMarker:
         return Doubt("provd's container was restarted without a shutdown", ALL_STATES - ANSWERED)
 
     def _has(self, row: int, at: str) -> bool:
+        """Whether the activity log has the row with this id and time. True for the id 0 of an empty log."""
         newest = self._store.read(lambda db: activity.after(db, row - 1, 1))
-        return not row or [(one.id, timestamp(one.at)) for one in newest] == [(row, at)]
+        return not row or [(line.id, timestamp(line.at)) for line in newest] == [(row, at)]
 
     def save(self) -> None:
+        """Write the id and time of the latest activity row to the marker file in memory."""
         newest = self._store.read(lambda db: activity.latest(db, 1))
         row, at = (newest[0].id, timestamp(newest[0].at)) if newest else (0, "")
         self._last = {"row": row, "at": at}
         self._write(self._path, {**self._last, "boot_seconds": boot_seconds()})
 
     def _write_note(self, *, stopped: bool = False) -> None:
+        """In a container, write the last saved marker and the time to the state directory."""
         if CONTAINER.exists():
             self._write(self._note, {**self._last, "time": clock.time(), "stopped": stopped})
 
     def _write(self, path: Path, content: Mapping[str, object]) -> None:
+        """Replace a JSON file atomically. If that fails, log it once and delete the outdated file."""
         new = path.with_suffix(".new")
         try:
             path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -140,7 +150,10 @@ class RunMarker:
                 path.unlink()
 
     async def serve(self, change_signal: ChangeSignal, on_doubt: Callable[[str], Awaitable[None]]) -> None:
-        """Save each change. Calls `on_doubt` if the clock jumps, as after the rollback of a running VM."""
+        """Save the marker after each change, until cancelled.
+
+        Calls `on_doubt` if the clock jumps, as after the rollback of a running VM.
+        """
         offset = clock.time() - boot_seconds()
         next_note = boot_seconds()
         try:

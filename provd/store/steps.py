@@ -12,8 +12,9 @@ from provd.store.rows import from_row
 
 
 def put(db: Db, operation_id: OperationId, rows: Iterable[StepRow]) -> None:
+    """Store the steps of an operation, in this order."""
     for position, row in enumerate(rows):
-        times = [timestamp(one) if one else None for one in (row.started_at, row.ended_at)]
+        times = [timestamp(at) if at else None for at in (row.started_at, row.ended_at)]
         db.execute(
             """INSERT INTO steps
                       (operation_id, position, name, title, phase, planned, outcome, started_at, ended_at)
@@ -23,7 +24,10 @@ def put(db: Db, operation_id: OperationId, rows: Iterable[StepRow]) -> None:
 
 
 def include(db: Db, operation_id: OperationId, *names: str) -> None:
-    """Add steps to the plan, if this kind of operation has them. Those that it has passed come next."""
+    """Add steps to the plan, if this kind of operation has them.
+
+    Those that lie before the current step move directly behind it.
+    """
     rows = db.execute(
         "SELECT * FROM steps WHERE operation_id = ? ORDER BY position", (operation_id,)
     ).fetchall()
@@ -43,7 +47,10 @@ def include(db: Db, operation_id: OperationId, *names: str) -> None:
 
 
 def move(db: Db, operation_id: OperationId, names: Sequence[str], after: str) -> None:
-    """Let these steps follow one that has not ended, in its phase. Those that have ended run again."""
+    """Move these steps behind the step `after`, which has not ended, and into its phase.
+
+    Those that have ended run again.
+    """
     query = "SELECT name, phase FROM steps WHERE operation_id = ? ORDER BY position"
     phases = {row["name"]: row["phase"] for row in db.execute(query, (operation_id,))}
     others = [name for name in phases if name not in names]
@@ -60,6 +67,7 @@ def move(db: Db, operation_id: OperationId, names: Sequence[str], after: str) ->
 
 
 def start_next(db: Db, operation_id: OperationId, at: datetime) -> None:
+    """Mark the first planned step without an outcome as started, unless it has started already."""
     db.execute(
         """UPDATE steps SET started_at = ?2, line = (SELECT max(id) FROM activity WHERE operation_id = ?1)
             WHERE operation_id = ?1 AND started_at IS NULL AND position =
@@ -70,7 +78,7 @@ def start_next(db: Db, operation_id: OperationId, at: datetime) -> None:
 
 
 def end_current(db: Db, operation_id: OperationId, outcome: Outcome, detail: str, at: datetime) -> None:
-    """No-op if no step runs."""
+    """Give the running step its outcome. Does nothing if no step runs."""
     db.execute(
         """UPDATE steps SET outcome = ?, detail = ?, ended_at = ?
             WHERE operation_id = ? AND started_at IS NOT NULL AND outcome IS NULL""",
@@ -79,21 +87,26 @@ def end_current(db: Db, operation_id: OperationId, outcome: Outcome, detail: str
 
 
 def set_undone(db: Db, operation_id: OperationId, name: str) -> None:
+    """Record that the operation has undone this step."""
     db.execute("UPDATE steps SET undone = 1 WHERE operation_id = ? AND name = ?", (operation_id, name))
 
 
 def of(db: Db, operation_id: OperationId) -> list[StepRow]:
-    """The planned steps, in order."""
+    """Return the planned steps of an operation, in order."""
     query = "SELECT * FROM steps WHERE operation_id = ? AND planned ORDER BY position"
     return [from_row(row, StepRow) for row in db.execute(query, (operation_id,))]
 
 
 def not_done(db: Db, operation_id: OperationId) -> list[StepRow]:
+    """Return the planned steps of an operation that have not succeeded, whether they ran or not."""
     return [row for row in of(db, operation_id) if row.outcome is not Outcome.DONE]
 
 
 def done_since(db: Db, host_id: HostId, *names: str) -> frozenset[str]:
-    """The steps that have succeeded on a host, from the last operation that planned one of `names` on."""
+    """Return the names of the steps that have succeeded on a host since one of `names` was last planned.
+
+    That operation counts too. If none has planned one, all operations count.
+    """
     rows = db.execute(
         """WITH own AS (SELECT steps.* FROM steps JOIN operations ON id = operation_id WHERE host_id = ?)
            SELECT name FROM own WHERE outcome = 'done' AND operation_id >=
@@ -105,10 +118,10 @@ def done_since(db: Db, host_id: HostId, *names: str) -> frozenset[str]:
 
 
 def last_planned(db: Db, host_id: HostId, *names: str) -> OperationId | None:
-    """The last operation on a host that planned one of these steps."""
-    [found] = db.execute(
+    """Return the last operation on a host that planned one of these steps, or None."""
+    [last_id] = db.execute(
         "SELECT max(id) FROM steps JOIN operations ON id = operation_id"
         " WHERE host_id = ? AND name IN (SELECT value FROM json_each(?)) AND planned",
         (host_id, json.dumps(names)),
     ).fetchone()
-    return OperationId(found) if found is not None else None
+    return OperationId(last_id) if last_id is not None else None

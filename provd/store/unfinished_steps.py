@@ -1,6 +1,6 @@
-"""What operations have left behind on hosts, by the name of the step that resolves it.
+"""What operations have left unfinished on hosts, by the name of the step that resolves it.
 
-A step saves a leftover before it changes anything, so that no crash can lose it.
+A step saves an unfinished step before it changes anything, so that no crash can lose it.
 """
 
 from collections.abc import Iterable, Mapping
@@ -19,9 +19,9 @@ SETTLE_RESCUE = "settle_rescue"
 ARM_HA = "arm_ha"
 START_GUESTS = "start_guests"
 MATCH_VERSIONS = "match_versions"
-_SET_ASIDE = "replication_"
+_REPLICATION_PREFIX = "replication_"
 
-_OWED = {
+_GUEST_MESSAGES = {
     START_GUESTS: "These guests still have to start",
     START_AGAIN: "These guests were shut down for its restart",
     RETURN_TO_HA: "HA ignores these services",
@@ -29,6 +29,7 @@ _OWED = {
 
 
 def put(db: Db, host_id: HostId, step: str, message: str) -> None:
+    """Record an unfinished step of a host, or replace its message."""
     db.execute(
         """INSERT INTO leftovers (host_id, step, message) VALUES (?, ?, ?)
            ON CONFLICT DO UPDATE SET message = excluded.message""",
@@ -39,6 +40,7 @@ def put(db: Db, host_id: HostId, step: str, message: str) -> None:
 def put_failure(
     db: Db, host_id: HostId, step: str, failure: str, failed_in: OperationId | None = None
 ) -> None:
+    """Record the error of an unfinished step, and the operation in which it failed. Its message stays."""
     db.execute(
         """INSERT INTO leftovers (host_id, step, failure, failed_in) VALUES (?, ?, ?, ?)
            ON CONFLICT DO UPDATE SET failure = excluded.failure, failed_in = excluded.failed_in""",
@@ -47,25 +49,32 @@ def put_failure(
 
 
 def failed_in(db: Db, operation_id: OperationId) -> frozenset[str]:
-    """The steps whose leftovers have the error that they ended with in this operation."""
+    """Return the names of the unfinished steps whose recorded error is from this operation."""
     rows = db.execute("SELECT step FROM leftovers WHERE failed_in = ?", (operation_id,))
     return frozenset(row["step"] for row in rows)
 
 
 def hosts_failed_at(db: Db, step: str) -> list[HostId]:
-    """Without those whose operation has ended before that step."""
+    """Return the hosts on which this step has run and failed, and is still unfinished.
+
+    Those whose operation ended before the step are left out.
+    """
     rows = db.execute("SELECT host_id FROM leftovers WHERE step = ? AND failed_in NOT NULL", (step,))
     return [HostId(row["host_id"]) for row in rows]
 
 
 def dismiss(db: Db, host_id: HostId, step: str) -> None:
-    """The owner accepts things as they are."""
+    """Delete an unfinished step because the owner accepts things as they are.
+
+    For `MATCH_VERSIONS`, that also accepts the host's older packages.
+    """
     if step == MATCH_VERSIONS:
         version_lags.accept(db, host_id)
     resolve(db, host_id, step)
 
 
 def resolve(db: Db, host_id: HostId, step: str) -> None:
+    """Delete an unfinished step of a host, with the guests or replication jobs recorded for it."""
     db.execute("DELETE FROM leftovers WHERE host_id = ? AND step = ?", (host_id, step))
     db.execute("DELETE FROM owed_guests WHERE host_id = ? AND step = ?", (host_id, step))
     if step == RETURN_GUESTS:
@@ -77,6 +86,7 @@ def resolve(db: Db, host_id: HostId, step: str) -> None:
 
 
 def of(db: Db, host_id: HostId) -> list[UnfinishedStep]:
+    """Return the unfinished steps of a host, oldest first. Each message includes its error."""
     rows = db.execute("SELECT * FROM leftovers WHERE host_id = ? ORDER BY rowid", (host_id,))
     return [
         UnfinishedStep(step=row["step"], message=f"{row['message']} {row['failure']}".strip()) for row in rows
@@ -84,43 +94,49 @@ def of(db: Db, host_id: HostId) -> list[UnfinishedStep]:
 
 
 def steps(db: Db, host_id: HostId) -> frozenset[str]:
-    return frozenset(one.step for one in of(db, host_id))
+    """Return the names of the host's unfinished steps."""
+    return frozenset(unfinished.step for unfinished in of(db, host_id))
 
 
 def hosts(db: Db) -> frozenset[HostId]:
+    """Return the hosts that have unfinished steps."""
     return frozenset(HostId(row["host_id"]) for row in db.execute("SELECT host_id FROM leftovers"))
 
 
 def put_guest(db: Db, host_id: HostId, vmid: int, node: str, *, may_restart: bool) -> None:
-    """A guest of the host is on `node`. Empty: its migration has not ended."""
+    """Record that a guest of the host is on `node` and has to return.
+
+    An empty `node` means that its migration has not ended.
+    """
     db.execute("INSERT OR REPLACE INTO guests_away VALUES (?, ?, ?, ?)", (host_id, vmid, node, may_restart))
     _describe_guests(db, host_id)
 
 
 def home_of(db: Db, vmid: int) -> HostId | None:
-    """The host to which a guest has to return. None: provd has not moved it away."""
+    """Return the host to which a guest has to return, or None if provd has not moved it away."""
     row = db.execute("SELECT host_id FROM guests_away WHERE vmid = ?", (vmid,)).fetchone()
     return HostId(row["host_id"]) if row is not None else None
 
 
 def guests_in_transit(db: Db) -> frozenset[int]:
-    """Those whose migration has not ended."""
+    """Return the guests that provd is moving away from their host, and whose migration has not ended."""
     return frozenset(row["vmid"] for row in db.execute("SELECT vmid FROM guests_away WHERE node = ''"))
 
 
 def forget_guest(db: Db, host_id: HostId, vmid: int) -> None:
+    """Stop tracking a guest that provd has moved away. The last one resolves `RETURN_GUESTS`."""
     db.execute("DELETE FROM guests_away WHERE host_id = ? AND vmid = ?", (host_id, vmid))
     _describe_guests(db, host_id)
 
 
 def guests(db: Db, host_id: HostId) -> Mapping[int, bool]:
-    """Those that provd has moved away from the host, and whether each may restart to move."""
+    """Return the guests that provd has moved away from the host, and whether each may restart to move."""
     rows = db.execute("SELECT * FROM guests_away WHERE host_id = ?", (host_id,))
     return {row["vmid"]: bool(row["may_restart"]) for row in rows}
 
 
 def put_jobs(db: Db, host_id: HostId, suspended: Iterable[str]) -> None:
-    """These replication jobs to the host are about to be disabled."""
+    """Record replication jobs to the host that are about to be disabled, as an unfinished step."""
     db.executemany(
         "INSERT OR IGNORE INTO suspended_jobs VALUES (?, ?)", [(host_id, job) for job in suspended]
     )
@@ -131,59 +147,72 @@ def put_jobs(db: Db, host_id: HostId, suspended: Iterable[str]) -> None:
 
 
 def jobs(db: Db, host_id: HostId) -> list[str]:
+    """Return the IDs of the suspended replication jobs to the host, sorted."""
     rows = db.execute("SELECT job FROM suspended_jobs WHERE host_id = ? ORDER BY job", (host_id,))
     return [row["job"] for row in rows]
 
 
 def suspended_jobs(db: Db) -> frozenset[str]:
+    """Return the IDs of the replication jobs that provd has suspended, for all hosts."""
     return frozenset(row["job"] for row in db.execute("SELECT job FROM suspended_jobs"))
 
 
 def paused_replication_step(vmid: int) -> str:
-    """Return the name for the paused replication of a guest. No step has it: see `ReplicationGuard`."""
-    return f"{_SET_ASIDE}{vmid}"
+    """Return the name of the unfinished step for a guest's paused replication.
+
+    No operation has such a step: see `ReplicationGuard`.
+    """
+    return f"{_REPLICATION_PREFIX}{vmid}"
 
 
 def is_paused_replication(step: str) -> bool:
-    return step.startswith(_SET_ASIDE)
+    return step.startswith(_REPLICATION_PREFIX)
 
 
 def list_paused_replication(
     db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str
 ) -> None:
-    """List these jobs as paused. The end of a maintenance no longer enables them."""
+    """Record a guest's paused replication as an unfinished step of the host.
+
+    The end of a maintenance then does not enable the jobs in `disabled`.
+    """
     put(db, host_id, paused_replication_step(vmid), message)
     db.executemany("DELETE FROM suspended_jobs WHERE job = ?", [(job,) for job in disabled])
 
 
 def guests_with_paused_replication(db: Db) -> frozenset[tuple[str, int]]:
-    """Each with the name of the host that has the leftover."""
+    """Return the host name and guest ID of each unfinished step for paused replication."""
     query = "SELECT hostname, step FROM leftovers JOIN hosts ON hosts.id = host_id WHERE step GLOB ?"
-    rows = db.execute(query, (f"{_SET_ASIDE}[0-9]*",))
-    return frozenset((row["hostname"], int(row["step"].removeprefix(_SET_ASIDE))) for row in rows)
+    rows = db.execute(query, (f"{_REPLICATION_PREFIX}[0-9]*",))
+    return frozenset((row["hostname"], int(row["step"].removeprefix(_REPLICATION_PREFIX))) for row in rows)
 
 
 def mark_guests_unfinished(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
-    """`step` is `START_AGAIN` or `START_GUESTS` with IDs, or `RETURN_TO_HA` with services."""
+    """Add guests to those that an unfinished step has to handle, and update its message.
+
+    `step` is `START_AGAIN` or `START_GUESTS` with IDs, or `RETURN_TO_HA` with services.
+    """
     db.executemany(
-        "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names]
+        "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, name) for name in names]
     )
-    if owed := ", ".join(unfinished_guests(db, host_id, step)):
-        put(db, host_id, step, f"{_OWED[step]}: {owed}.")
+    if listed := ", ".join(unfinished_guests(db, host_id, step)):
+        put(db, host_id, step, f"{_GUEST_MESSAGES[step]}: {listed}.")
 
 
 def mark_only_unfinished(db: Db, host_id: HostId, step: str, vmids: Iterable[int]) -> None:
-    """These guests replace those that `step` had to start."""
+    """Replace the guests that `step` still has to start. Without any, the step is resolved."""
     resolve(db, host_id, step)
     mark_guests_unfinished(db, host_id, step, map(str, vmids))
 
 
 def unfinished_guests(db: Db, host_id: HostId, step: str) -> list[str]:
+    """Return the guest IDs or HA services that this unfinished step still has to handle."""
     query = "SELECT name FROM owed_guests WHERE host_id = ? AND step = ? ORDER BY CAST(name AS INT), name"
     return [row["name"] for row in db.execute(query, (host_id, step))]
 
 
 def _describe_guests(db: Db, host_id: HostId) -> None:
+    """Write where the host's guests are into the step `RETURN_GUESTS`, or resolve it if none is away."""
     places = ", ".join(
         f"{row['vmid']} on {row['node']}" if row["node"] else f"possibly {row['vmid']}"
         for row in db.execute("SELECT * FROM guests_away WHERE host_id = ? ORDER BY vmid", (host_id,))

@@ -11,7 +11,7 @@ from provd.store.database import Db
 
 
 def roles(db: Db) -> dict[str, Role]:
-    """By account, with root@pam first. Empty without a cluster."""
+    """Return the role of each account, with root@pam first. Empty without a cluster."""
     if not certificates(db):
         return {}
     rows = db.execute("SELECT name, role FROM accounts ORDER BY name")
@@ -19,13 +19,13 @@ def roles(db: Db) -> dict[str, Role]:
 
 
 def put(db: Db, name: str, role: Role) -> None:
-    """Its open sessions get the role too."""
+    """Set the role of an account, and of its open sessions."""
     db.execute("INSERT OR REPLACE INTO accounts (name, role) VALUES (?, ?)", (name, role))
     db.execute("UPDATE sessions SET role = ? WHERE account = ?", (role, name))
 
 
 def remove(db: Db, name: str) -> None:
-    """Its sessions end."""
+    """Delete the role of an account, and end its sessions."""
     db.execute("DELETE FROM accounts WHERE name = ?", (name,))
     db.execute("DELETE FROM sessions WHERE account = ?", (name,))
 
@@ -36,28 +36,38 @@ def sign_out(db: Db) -> None:
 
 
 def certificates(db: Db) -> frozenset[str]:
+    """Return the fingerprints of the certificates by which provd recognizes the accounts' cluster."""
     return frozenset(row["fingerprint"] for row in db.execute("SELECT fingerprint FROM cluster_certificates"))
 
 
 def add_certificates(db: Db, fingerprints: Iterable[str]) -> None:
-    """The same cluster has listed them."""
-    db.executemany("INSERT OR IGNORE INTO cluster_certificates VALUES (?)", [(one,) for one in fingerprints])
+    """Remember more certificate fingerprints that the same cluster has listed."""
+    db.executemany(
+        "INSERT OR IGNORE INTO cluster_certificates VALUES (?)",
+        [(fingerprint,) for fingerprint in fingerprints],
+    )
 
 
 def renew_certificate(db: Db, old: str, new: str) -> None:
-    """A node has confirmed that it has replaced its certificate."""
+    """Add the fingerprint `new` if `old` is known. The node must have confirmed the replacement."""
     if old in certificates(db):
         add_certificates(db, [new])
 
 
 def belong_to(db: Db, fingerprint: str) -> bool:
-    """Whether the accounts are those of the cluster with this certificate. Empty: provd has no cluster."""
+    """Whether the accounts are those of the cluster with this certificate.
+
+    An empty fingerprint means that provd has no cluster.
+    """
     known = certificates(db)
     return fingerprint in known if fingerprint else not known
 
 
 def follow_cluster(db: Db, fingerprint: str) -> None:
-    """provd now has the cluster with this certificate, or none. Another cluster inherits nothing."""
+    """Switch to the cluster with this certificate, or to none if it is empty.
+
+    Unless that is the known cluster, all accounts, their sessions and the known certificates are deleted.
+    """
     if not belong_to(db, fingerprint):
         db.execute("DELETE FROM accounts")
         sign_out(db)

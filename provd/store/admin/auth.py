@@ -31,6 +31,7 @@ class Token:
     revoked_at: datetime | None = None
 
     def state(self, at: datetime) -> str:
+        """Return "valid", "expired" or "revoked", as of `at`."""
         if self.revoked_at is not None:
             return "revoked"
         return "expired" if self.expires_at is not None and self.expires_at <= at else "valid"
@@ -38,7 +39,7 @@ class Token:
 
 @frozen(kw_only=True)
 class User:
-    """Who gets a session."""
+    """The person who gets a session."""
 
     name: str = ""
     """Empty: the session has no name."""
@@ -49,6 +50,8 @@ class User:
 
 @frozen(kw_only=True)
 class Session:
+    """A browser that is signed in."""
+
     id: int
     user: User
     address: str
@@ -59,6 +62,7 @@ class Session:
 
     @property
     def name(self) -> str:
+        """The user's name, or else the role and the number of the session."""
         return self.user.name or f"{self.user.role} (browser {self.id})"
 
 
@@ -74,7 +78,10 @@ def add_token(
     role: Role = Role.ADMIN,
     expires_at: datetime | None = None,
 ) -> None:
-    """Raises `Conflict` if a valid token has this name. Names of other tokens can be reused."""
+    """Store an API token.
+
+    Raises `Conflict` if a valid token has this name. A revoked or expired one with this name is replaced.
+    """
     if any(token.name == name and token.state(at) == "valid" for token in tokens(db)):
         raise Conflict(f"the token {name!r} already exists. Revoke it first or use another name")
     db.execute("DELETE FROM tokens WHERE name = ?", (name,))
@@ -91,18 +98,18 @@ def replace_token(db: Db, name: str, hash: bytes, at: datetime) -> None:
 
 
 def tokens(db: Db) -> list[Token]:
-    """All tokens, including revoked and expired ones, oldest first."""
+    """Return all tokens, including revoked and expired ones, oldest first."""
     return [from_row(row, Token) for row in db.execute(f"SELECT {TOKEN_COLUMNS} FROM tokens ORDER BY id")]
 
 
 def token_of(db: Db, hash: bytes) -> Token | None:
-    """Also returns revoked and expired tokens: the caller must check."""
+    """Return the token with this hash, or None. It may be revoked or expired: the caller must check."""
     row = db.execute(f"SELECT {TOKEN_COLUMNS} FROM tokens WHERE hash = ?", (hash,)).fetchone()
     return from_row(row, Token) if row is not None else None
 
 
 def revoke_token(db: Db, name: str, at: datetime) -> None:
-    """Raises `NotFound` if no active token has this name."""
+    """Mark a token as revoked. Raises `NotFound` if no active token has this name."""
     changed = db.execute(
         "UPDATE tokens SET revoked_at = ? WHERE name = ? AND revoked_at IS NULL", (timestamp(at), name)
     )
@@ -116,6 +123,7 @@ def delete_token(db: Db, name: str) -> None:
 
 
 def touch_token(db: Db, token_id: int, at: datetime) -> None:
+    """Record when the token was last used."""
     db.execute("UPDATE tokens SET last_used_at = ? WHERE id = ?", (timestamp(at), token_id))
 
 
@@ -123,7 +131,7 @@ def touch_token(db: Db, token_id: int, at: datetime) -> None:
 
 
 def add_link(db: Db, hash: bytes, at: datetime, expires_at: datetime, user: User) -> None:
-    """Also deletes used and expired links."""
+    """Store a one-time sign-in link, and delete used and expired ones."""
     db.execute("DELETE FROM sign_in_links WHERE used_at IS NOT NULL OR expires_at <= ?", (timestamp(at),))
     db.execute(
         "INSERT INTO sign_in_links (hash, created_at, expires_at, user, role) VALUES (?, ?, ?, ?, ?)",
@@ -132,7 +140,10 @@ def add_link(db: Db, hash: bytes, at: datetime, expires_at: datetime, user: User
 
 
 def use_link(db: Db, hash: bytes, at: datetime) -> User | None:
-    """Use a link. None if it does not exist, was used before, or has expired."""
+    """Mark a sign-in link as used, and return its user.
+
+    None if it does not exist, was used before, or has expired.
+    """
     row = db.execute(
         """UPDATE sign_in_links SET used_at = :at
             WHERE hash = :hash AND used_at IS NULL AND expires_at > :at RETURNING user, role""",
@@ -171,21 +182,23 @@ def add_session(
 
 
 def sessions(db: Db) -> list[Session]:
-    """All sessions, including expired ones, oldest first."""
+    """Return all sessions, including expired ones, oldest first."""
     return [_session(row) for row in db.execute(f"SELECT {SESSION_COLUMNS} FROM sessions ORDER BY id")]
 
 
 def session(db: Db, hash: bytes) -> Session | None:
+    """Return the session with this hash, even if it has expired, or None."""
     row = db.execute(f"SELECT {SESSION_COLUMNS} FROM sessions WHERE hash = ?", (hash,)).fetchone()
     return _session(row) if row is not None else None
 
 
 def touch_session(db: Db, hash: bytes, at: datetime) -> None:
+    """Record when the session was last seen."""
     db.execute("UPDATE sessions SET last_seen_at = ? WHERE hash = ?", (timestamp(at), hash))
 
 
 def end_session(db: Db, session_id: int) -> Session:
-    """Raises `NotFound`."""
+    """Delete a session and return it. Raises `NotFound`."""
     row = db.execute(
         f"DELETE FROM sessions WHERE id = ? RETURNING {SESSION_COLUMNS}", (session_id,)
     ).fetchone()
@@ -195,11 +208,13 @@ def end_session(db: Db, session_id: int) -> Session:
 
 
 def sign_out_everyone(db: Db) -> None:
+    """Delete all sessions and sign-in links. API tokens stay."""
     db.execute("DELETE FROM sessions")
     db.execute("DELETE FROM sign_in_links")
 
 
 def forget_sessions(db: Db, *, created_before: datetime, seen_before: datetime) -> None:
+    """Delete the sessions that are too old or have been idle for too long."""
     db.execute(
         "DELETE FROM sessions WHERE created_at < ? OR last_seen_at < ?",
         (timestamp(created_before), timestamp(seen_before)),

@@ -1,6 +1,6 @@
 """Whether this provd may arm, erase and switch machines. Every place that does so asks here.
 
-`recovery/authority.py` has the rule. The layers below it know only this interface.
+`provd/admin/self_backup/authority.py` has the rule. The layers below it know only this interface.
 """
 
 import trio
@@ -9,11 +9,14 @@ from provd.domain.errors import Superseded
 
 
 class Authority:
-    """Without a recovery, nothing can supersede provd."""
+    """The permission to change machines.
+
+    This base class always grants it: without a recovery, nothing can supersede provd.
+    """
 
     @property
     def refusal(self) -> str:
-        """Why it may not, and what to do, as of the last look. Empty: it may."""
+        """Why provd may not change machines, and what to do, as of the last check. Empty: it may."""
         return ""
 
     async def look(self) -> None:
@@ -21,16 +24,19 @@ class Authority:
         await trio.lowlevel.checkpoint()
 
     async def check_after_pause(self) -> None:
-        """Like `look`, for a state that may be from before recovery copies were turned on."""
+        """Update `refusal` like `look`, for a state that may predate turning on backups of provd."""
         await self.look()
 
     async def save_copy(self) -> str:
-        """Save a recovery copy, if they are on. Returns why that failed. The caller sets the deadline."""
+        """Save a backup of provd, if those are on.
+
+        Return why that failed, or an empty text. The caller sets the deadline.
+        """
         await trio.lowlevel.checkpoint()
         return ""
 
     async def require(self) -> None:
-        """Raises `Superseded`."""
+        """Check again, and raise `Superseded` if provd may not change machines."""
         await self.look()
         if refusal := self.refusal:
             raise Superseded(refusal)

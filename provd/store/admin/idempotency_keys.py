@@ -8,7 +8,10 @@ KEPT = timedelta(days=1)
 
 
 def claim(db: Db, key: str, request: str, at: datetime) -> str | None:
-    """Returns the request that has claimed `key` before. None: this one has it now. Empty: unknown."""
+    """Reserve `key` for this request and return None, or return the request that has it already.
+
+    An empty text means that the earlier request is unknown. Keys expire after `KEPT`.
+    """
     db.execute("DELETE FROM idempotency_keys WHERE received_at < ?", (timestamp(at - KEPT),))
     row = db.execute("SELECT request FROM idempotency_keys WHERE key = ?", (key,)).fetchone()
     if row is not None:
@@ -19,4 +22,5 @@ def claim(db: Db, key: str, request: str, at: datetime) -> str | None:
 
 
 def release(db: Db, key: str) -> None:
+    """Delete a key, so that a request can use it again."""
     db.execute("DELETE FROM idempotency_keys WHERE key = ?", (key,))

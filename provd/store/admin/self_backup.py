@@ -1,4 +1,4 @@
-"""Whether provd makes copies of itself, where they are, and what a recovery has left to do."""
+"""Whether provd makes backups of itself, where they are, and what a recovery has left to do."""
 
 import json
 from collections.abc import Mapping, Sequence
@@ -17,7 +17,7 @@ _LISTS = ("other_copies", "other_access", "notes")
 
 @frozen(kw_only=True)
 class State:
-    """The migration describes the fields."""
+    """The only row of the table `recovery`. The migrations 0053 and 0061 describe the fields."""
 
     lineage: str
     sealed_key: bytes | None
@@ -37,7 +37,7 @@ class State:
 
     @property
     def is_outdated(self) -> bool:
-        """provd has seen copies that this state has not written, and the owner has not decided yet."""
+        """Whether provd has seen backups that this state did not write, and the owner has yet to decide."""
         return bool(self.newer)
 
 
@@ -49,6 +49,8 @@ class Kind(StrEnum):
 
 @frozen(kw_only=True)
 class Place:
+    """A node, directory or file that holds backups of provd, with the result of the last attempt."""
+
     name: str
     kind: Kind
     taken_at: datetime | None = None
@@ -58,16 +60,21 @@ class Place:
 
     @property
     def has_failed(self) -> bool:
-        """provd has tried to save the last copy there."""
+        """Whether provd has tried to save the last backup there, and failed.
+
+        An offline place is not tried.
+        """
         return bool(self.problem) and not self.is_offline
 
     def offline(self) -> "Place":
+        """Return this place marked as offline."""
         return evolve(self, problem="it is offline", is_offline=True)
 
 
 def state(db: Db) -> State:
+    """Return the settings and the status of provd's backups of itself."""
     row = dict(db.execute("SELECT * FROM recovery").fetchone())
-    del row["id"], row["notified"]  # Only release 0.6 has used the second.
+    del row["id"], row["notified"]  # Only release 0.6 has used `notified`.
     row |= {name: optional_moment(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
     return State(**row | {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])})
@@ -82,6 +89,7 @@ def update(db: Db, **changes: Any) -> None:
 
 
 def places(db: Db) -> list[Place]:
+    """Return the places that hold backups of provd: nodes, then files, then directories."""
     return [from_row(row, Place) for row in db.execute("SELECT * FROM copy_places ORDER BY kind DESC, name")]
 
 
@@ -101,11 +109,12 @@ def put_place(db: Db, place: Place) -> None:
 
 
 def forget_places(db: Db, kind: Kind | None = None) -> None:
+    """Delete the records of all places, or of those of one kind."""
     db.execute("DELETE FROM copy_places WHERE kind = coalesce(?, kind)", (kind,))
 
 
 def known_copies(db: Db) -> frozenset[tuple[str, str]]:
-    """The name and the place of each."""
+    """Return the name and the place of each backup of provd that this state knows."""
     return frozenset((name, place) for name, place in db.execute("SELECT name, place FROM known_copies"))
 
 
@@ -114,7 +123,7 @@ def add_known_copy(db: Db, name: str, place: str) -> None:
 
 
 def forget_known_copies(db: Db, keep: int) -> list[str]:
-    """Returns the names of the oldest ones, which it has removed."""
+    """Forget all known backups but the newest `keep`, and return the names of the forgotten ones."""
     rows = db.execute(
         """DELETE FROM known_copies
             WHERE name <= (SELECT name FROM known_copies ORDER BY name DESC LIMIT 1 OFFSET ?)
@@ -125,7 +134,7 @@ def forget_known_copies(db: Db, keep: int) -> list[str]:
 
 
 def newest(db: Db, events: Sequence[str]) -> tuple[int | None, int | None]:
-    """The IDs of the last activity row with one of `events`, and of the last snapshot."""
+    """Return the IDs of the last activity row with one of `events`, and of the last configuration backup."""
     marks = ", ".join("?" * len(events))
     row = db.execute(
         f"SELECT (SELECT max(id) FROM activity WHERE event IN ({marks})), (SELECT max(id) FROM snapshots)",

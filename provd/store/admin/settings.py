@@ -14,12 +14,13 @@ from provd.store.database import Db
 class StoredSetting:
     key: str
     value: object
-    """With *** in place of each secret."""
+    """The value, with *** in place of each secret."""
     sealed: bytes | None = None
-    """The whole value, if it has secrets."""
+    """The whole value, encrypted, if it has secrets."""
 
 
 def seal_context(key: str) -> str:
+    """Return the context that binds a setting's encrypted value to its key."""
     return f"settings/{key}"
 
 
@@ -36,7 +37,7 @@ def put(db: Db, setting: StoredSetting) -> None:
 
 
 def remove(db: Db, key: str) -> bool:
-    """Returns whether it was stored."""
+    """Delete a setting, and return whether it was stored."""
     return db.execute("DELETE FROM settings WHERE key = ?", (key,)).rowcount > 0
 
 

@@ -1,4 +1,4 @@
-"""Changes the database of a copy, before it takes the place of the present one."""
+"""Changes the database from a backup of provd, before it replaces the present one."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -14,16 +14,21 @@ from provd.store.updates import rollouts
 Kept = Mapping[str, Sequence[dict[str, Any]]]
 
 _KEPT = ("sessions", "sign_in_links", "tokens", "accounts", "images", "cluster_members")
-"""Who can use this provd, the images on its disk, and what it has just learned about the members."""
+"""The tables that survive a restore: who can use this provd, the images on its disk, and what it has just
+learned about the nodes.
+"""
 
 
 def read_kept(db: Db) -> Kept:
-    """From the present database."""
+    """Return the rows of the present database that must survive the restore, by table."""
     return {table: [dict(row) for row in db.execute(f"SELECT * FROM {table}")] for table in _KEPT}
 
 
 def keep(db: Db, kept: Kept) -> None:
-    """The rows win over those with the same name."""
+    """Write the rows from `read_kept` into the restored database, whose own sessions end.
+
+    They win over rows with the same name, but a node without pinned SSH host keys keeps those of the backup.
+    """
     auth.sign_out_everyone(db)
     for row in kept["images"]:
         if row["is_default"]:
@@ -42,10 +47,13 @@ def keep(db: Db, kept: Kept) -> None:
 
 
 def stand_still(db: Db, reason: str) -> list[Operation]:
-    """Nothing that was under way goes on, and no machine boots from the network. Returns the operations."""
+    """Pause the rollout and all operations, cancel one-time PXE boots, and reset the node readings.
+
+    Return the active operations.
+    """
     rollouts.pause(db, reason)
     db.execute("DELETE FROM boot_once")
-    # The copy has a dead node as online. The names stay, so that provd misses a node that has left since.
+    # The backup has a dead node as online. The names stay, so that provd misses a node that has left since.
     node_readings.replace_all(db, dict.fromkeys(node_readings.everyone(db), Reading(expected=True)))
     for operation in operations.pause_active(db, reason):
         activity.append(db, operations.pause_note(operation, reason), now())

@@ -1,1 +1,5 @@
-"""Regular work: its table, and the loop that runs it."""
+"""The background jobs: their table, their registry, and the loop that runs them.
+
+The rule for when a job is due is in `provd/domain/background_jobs.py`. The work of each job is in the package
+of its feature.
+"""

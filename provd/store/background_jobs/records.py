@@ -1,11 +1,11 @@
-"""The last attempt and the last success of each duty and subject."""
+"""The last attempt and the last success of each background job and subject."""
 
 from provd.domain.background_jobs import Record
 from provd.store.database import Db, timestamp
 from provd.store.rows import from_row
 
 Key = tuple[str, str]
-"""The name of a duty, and a subject."""
+"""The name of a background job, and a subject."""
 
 
 def everything(db: Db) -> dict[Key, Record]:
@@ -23,7 +23,7 @@ def put(db: Db, key: Key, record: Record) -> None:
     times = (record.owed_since, record.tried_at, record.succeeded_at, record.late_since)
     db.execute(
         "INSERT OR REPLACE INTO duties VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-        (*key, *(timestamp(one) if one else None for one in times), record.failures, record.error),
+        (*key, *(timestamp(at) if at else None for at in times), record.failures, record.error),
     )
 
 

@@ -1,4 +1,4 @@
-"""The list of all duties, and how each one stands.
+"""The list of all background jobs, and the status of each.
 
 The records are kept in memory and saved from there, so they stay right while the database is not writable.
 """
@@ -20,19 +20,25 @@ from provd.store.database import Db, Store, now
 from provd.store.retry import PAUSE_SECONDS
 
 SAVE_EVERY = timedelta(hours=1)
-"""Each write is an fsync, so attempts that are this frequent are saved at once only with a new result."""
+"""The longest time between two saves.
+
+Each write is an fsync, so attempts that are this frequent are saved at once only with a new result.
+"""
 ERROR_LIMIT = 600
 
 
 @frozen
 class ScheduledJob:
-    """A duty, with the functions that it needs. All but `work` must be cheap."""
+    """A background job, with the functions that it needs. All but `work` must be cheap."""
 
     job: BackgroundJob
     work: Callable[[str], Awaitable[str | None]] | None = None
-    """One attempt for a subject. Returns why it was no success. None: a loop of its own reports."""
+    """Makes one attempt for a subject, and returns why it failed.
+
+    None: the job has its own loop, which reports.
+    """
     subjects: Callable[[], Collection[str]] = lambda: ("",)
-    """For whom it is owed now. The records of all others are deleted."""
+    """Returns the subjects that need the job now. The records of all others are deleted."""
     deferral: Callable[[str], str] = lambda _: ""
     """Why a subject is neither tried nor overdue now. The owner must know that cause already."""
     is_wanted: Callable[[str, Record], bool] = lambda _subject, _record: False
@@ -42,10 +48,12 @@ class ScheduledJob:
     is_awaited: Callable[[], bool] | None = None
     """Whether someone waits for the result. That cuts the pause short."""
     at_start: bool = False
-    """It is also due when provd starts."""
+    """Whether it is also due when provd starts."""
     at_once: int = 4
+    """How many subjects are attempted at the same time."""
 
     def is_owed(self, subject: str) -> bool:
+        """Whether the subject needs this job and is not deferred. It need not be due."""
         return subject in self.subjects() and not self.deferral(subject)
 
 
@@ -56,20 +64,23 @@ class JobRegistry:
         self._saving = trio.Lock()
         self._unsaved = ChangeSignal()
         self._is_refused = False
-        """The last write has failed. Only `serve` tries again, so no duty waits for the database."""
+        """Whether the last write has failed. Only `serve` tries again, so no job waits for the database."""
 
     @cached_property
     def _saved(self) -> dict[Key, Record]:
+        """The records as the database has them."""
         return self._store.read(records.everything)
 
     @cached_property
     def _records(self) -> dict[Key, Record]:
+        """The current records in memory, including unsaved changes."""
         return dict(self._saved)
 
     def add(self, scheduled_job: ScheduledJob) -> None:
         self.scheduled_jobs[scheduled_job.job.name] = scheduled_job
 
     def record(self, job: BackgroundJob, subject: str = "") -> Record | None:
+        """Return the record of a job's attempts for a subject, or None if there is none yet."""
         return self._records.get((job.name, subject))
 
     async def report(
@@ -85,32 +96,41 @@ class JobRegistry:
             await trio.lowlevel.checkpoint()
 
     def standings(self) -> list[JobStatus]:
-        return [one for each in self.scheduled_jobs.values() for one in self.standings_of(each.job)]
+        """Return the status of every job for each of its subjects."""
+        return [
+            status
+            for scheduled in self.scheduled_jobs.values()
+            for status in self.standings_of(scheduled.job)
+        ]
 
     def standings_of(self, job: BackgroundJob) -> list[JobStatus]:
-        """Whoever asks also notices new, late and former subjects, so the answer depends on no other task."""
-        scheduled_job, at, found = self.scheduled_jobs[job.name], now(), []
+        """Return the status of a job for each of its subjects.
+
+        This also updates the records of new, late and former subjects, so the answer depends on no other
+        task.
+        """
+        scheduled_job, at, statuses = self.scheduled_jobs[job.name], now(), []
         subjects = scheduled_job.subjects()
         for key in [key for key in self._records if key[0] == job.name and key[1] not in subjects]:
             del self._records[key]
             self._unsaved.notify()
         for subject in subjects:
             before = self.record(job, subject)
-            one = job_status(
+            status = job_status(
                 scheduled_job.job,
                 subject,
                 before or Record(owed_since=at),
                 at,
                 scheduled_job.deferral(subject),
             )
-            if one.record is not before:
-                self._records[job.name, subject] = one.record
+            if status.record is not before:
+                self._records[job.name, subject] = status.record
                 self._unsaved.notify()
-            found.append(one)
-        return found
+            statuses.append(status)
+        return statuses
 
     async def serve(self) -> None:
-        """Save what `standings` notices, until cancelled."""
+        """Keep the records up to date and save their changes, until cancelled."""
         while True:
             self.standings()
             unsaved = self._unsaved.next()
@@ -121,7 +141,7 @@ class JobRegistry:
                 await trio.sleep(PAUSE_SECONDS)
 
     async def save(self) -> None:
-        """If the database is unavailable, `serve` makes up for it."""
+        """Write the changed records. If the database is unavailable, `serve` tries again later."""
 
         def write(db: Db) -> None:
             for key in saved.keys() - present.keys():
@@ -142,6 +162,7 @@ class JobRegistry:
 
 
 def _is_news(saved: Record | None, new: Record) -> bool:
+    """Whether a record must be saved at once: it has the first attempt, or failing or lateness changed."""
     return (
         saved is None
         or saved.tried_at is None

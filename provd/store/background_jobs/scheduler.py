@@ -1,4 +1,7 @@
-"""Runs each duty when it is due. Each subject has its own task, so one that hangs delays only itself."""
+"""Runs each background job when it is due.
+
+Each subject has its own task, so one that hangs delays only itself.
+"""
 
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -14,31 +17,36 @@ from provd.store.database import now
 from provd.store.host_changes import Fleet
 
 LONGEST_SLEEP = 600.0
-"""Nothing signals a jump of the clock."""
+"""The most seconds between two searches for due subjects, because nothing signals a jump of the clock."""
 SHORTEST_PAUSE = 5.0
 TURN_SECONDS = 60.0
 """After this time, an attempt no longer keeps other subjects waiting."""
 
 
 async def run_background_jobs(fleet: Fleet) -> None:
-    """All that have no loop of their own, until cancelled."""
+    """Run all jobs that have no loop of their own, and save the records of all, until cancelled."""
     async with trio.open_nursery() as nursery:
         nursery.start_soon(keep_running, fleet, "the record of duties", fleet.background_jobs.serve)
-        for name, one in fleet.background_jobs.scheduled_jobs.items():
+        for name, scheduled in fleet.background_jobs.scheduled_jobs.items():
             nursery.start_soon(
-                keep_running, fleet, f"the duty {name}", partial(run_background_job, fleet, one)
+                keep_running, fleet, f"the duty {name}", partial(run_background_job, fleet, scheduled)
             )
 
 
 async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
-    """Until cancelled. A subject gets no second attempt while its first one has not returned."""
+    """Attempt a job for each subject whenever it is due, until cancelled.
+
+    A subject gets no second attempt while its first one has not returned. Returns at once for a job without
+    `work`.
+    """
     if (work := scheduled_job.work) is None:
         return
-    job, turns = scheduled_job.job, trio.Semaphore(scheduled_job.at_once)
+    job, slots = scheduled_job.job, trio.Semaphore(scheduled_job.at_once)
     running: set[str] = set()
     waiting, is_forced = trio.CancelScope(), scheduled_job.at_start
 
     async def attempt(subject: str, ended: trio.Event) -> None:
+        """Run the job for a subject that still needs it, then wake the scheduling loop."""
         if scheduled_job.is_owed(subject):
             await _attempt(fleet, scheduled_job, subject, partial(work, subject))
         ended.set()
@@ -46,7 +54,8 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
         waiting.cancel()
 
     async def take_turn(subject: str) -> None:
-        async with turns:
+        """Start an attempt when a slot is free, and hold the slot until it ends or `TURN_SECONDS` pass."""
+        async with slots:
             ended = trio.Event()
             nursery.start_soon(attempt, subject, ended)
             with trio.move_on_after(TURN_SECONDS):
@@ -57,15 +66,15 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
             await _pause(fleet, scheduled_job)
         while True:
             changed, sleep = fleet.change_signal.next(), LONGEST_SLEEP
-            for one in fleet.background_jobs.standings_of(job):
-                if one.deferral or one.subject in running:
+            for status in fleet.background_jobs.standings_of(job):
+                if status.deferral or status.subject in running:
                     continue
-                left = due_in(job, one.record, now()).total_seconds()
-                if is_forced or not left or scheduled_job.is_wanted(one.subject, one.record):
-                    running.add(one.subject)
-                    nursery.start_soon(take_turn, one.subject)
+                remaining = due_in(job, status.record, now()).total_seconds()
+                if is_forced or not remaining or scheduled_job.is_wanted(status.subject, status.record):
+                    running.add(status.subject)
+                    nursery.start_soon(take_turn, status.subject)
                 else:
-                    sleep = min(sleep, left)
+                    sleep = min(sleep, remaining)
             is_forced = False
             with trio.move_on_after(max(0, sleep - scheduled_job.pause)) as waiting:
                 await changed.wait()
@@ -73,6 +82,7 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
 
 
 async def _pause(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
+    """Sleep for the job's pause. It ends after `SHORTEST_PAUSE` once someone waits for the result."""
     if scheduled_job.is_awaited is None:
         await trio.sleep(scheduled_job.pause)
         return
@@ -85,6 +95,10 @@ async def _pause(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
 async def _attempt(
     fleet: Fleet, scheduled_job: ScheduledJob, subject: str, work: Callable[[], Awaitable[str | None]]
 ) -> None:
+    """Run `work` within the job's deadline, and record the result.
+
+    A failure is not recorded if the subject is deferred or gone by then.
+    """
     job, began = scheduled_job.job, now()
     seconds = job.deadline.total_seconds()
     error = f"it did not finish within {duration(seconds)}"

@@ -1,4 +1,4 @@
-"""What hosts boot once from the network. The start of an operation on a host deletes its row."""
+"""The programs that hosts PXE boot once. The start of an operation on a host deletes its row."""
 
 from datetime import datetime
 
@@ -9,7 +9,7 @@ from provd.store.rows import from_row
 
 
 def put(db: Db, boot: BootOnce) -> None:
-    """Replaces an earlier one of the host."""
+    """Store a one-time boot, in place of an earlier one of the host."""
     db.execute(
         """INSERT OR REPLACE INTO boot_once (host_id, program, initrd, arguments, set_by, set_at, until)
            VALUES (?, ?, ?, ?, ?, ?, ?)""",
@@ -35,6 +35,7 @@ def everything(db: Db) -> list[BootOnce]:
 
 
 def start(db: Db, host_id: HostId, at: datetime) -> None:
+    """Record when the host has started its one-time boot."""
     db.execute("UPDATE boot_once SET started_at = ? WHERE host_id = ?", (timestamp(at), host_id))
 
 

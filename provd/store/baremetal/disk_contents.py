@@ -1,6 +1,7 @@
 """Reads the stored contents of disks.
 
-Releases up to 0.6.0 stored words. They are also in encrypted saved settings, which no migration can change.
+Releases up to 0.6.0 stored words. They are also in encrypted configuration backups, which no migration can
+change.
 """
 
 from collections.abc import Mapping
@@ -16,10 +17,11 @@ _OLD_WORDS = {
     "a Ceph OSD": CEPH.kind,
     "the running system": RUNNING_SYSTEM.kind,
 }
-"""They stay as they are when a message is reworded."""
+"""The kind of content for each stored phrase. The phrases stay as they are when a message is reworded."""
 
 
 def parse_content(stored: str | Mapping[str, str], _: object = Content) -> Content:
+    """Parse what a disk holds, from its fields or from an old phrase such as "ZFS pool rpool"."""
     if not isinstance(stored, str):
         return Content(**stored)
     for words, kind in _OLD_WORDS.items():

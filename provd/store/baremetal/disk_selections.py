@@ -15,26 +15,32 @@ def put(db: Db, operation_id: OperationId, selection: DiskSelection) -> None:
 
 
 def find(db: Db, operation_id: OperationId) -> DiskSelection | None:
-    """None: the operation installs nothing, or provd 0.4.7 or older has started it."""
+    """Return the disks that an operation may erase.
+
+    None: it installs nothing, or provd 0.4.7 or older has started it.
+    """
     row = db.execute("SELECT record FROM disk_selections WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["record"], DiskSelection) if row is not None else None
 
 
 def of_host(db: Db, host_id: HostId) -> DiskSelection | None:
-    """That of the host's active operation."""
+    """Return the disk selection of the host's active operation, or None."""
     operation = operations.active_on(db, host_id)
     return find(db, operation.id) if operation is not None else None
 
 
 def of_failed_installations(db: Db, host_id: HostId) -> list[DiskSelection]:
-    """Those that got their answer file since the host was last ready or joining, according to the log."""
+    """Return the disk selections of the installations since the host was last ready or joining.
+
+    Only those count that got their answer file, according to the activity log.
+    """
     rows = db.execute(
         """SELECT DISTINCT operation_id FROM activity WHERE host_id = ?1 AND after = 'installing' AND id > (
                SELECT coalesce(max(id), 0) FROM activity
                 WHERE host_id = ?1 AND (before IN ('joining', 'ready') OR after IN ('joining', 'ready')))""",
         (host_id,),
     )
-    return [found for (operation_id,) in rows.fetchall() if (found := find(db, operation_id))]
+    return [selection for (operation_id,) in rows.fetchall() if (selection := find(db, operation_id))]
 
 
 def is_asking(db: Db, host_id: HostId) -> bool:

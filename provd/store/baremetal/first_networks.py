@@ -12,5 +12,6 @@ def put(db: Db, operation_id: OperationId, network: FirstNetwork) -> None:
 
 
 def of(db: Db, operation_id: OperationId) -> FirstNetwork | None:
+    """Return the network chosen for the operation's first boot, or None."""
     row = db.execute("SELECT network FROM first_networks WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["network"], FirstNetwork) if row else None

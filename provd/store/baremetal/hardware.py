@@ -11,17 +11,19 @@ from provd.store.database import Db, moment, timestamp
 from provd.store.json_columns import from_json, to_json
 
 HISTORY_KEPT = 20
-"""Entries per host."""
+"""The number of history entries to keep per host."""
 
 
 @frozen
 class Reported:
+    """A hardware report and its time."""
+
     hardware: Hardware
     at: datetime
 
 
 def get(db: Db, host_id: HostId) -> Reported | None:
-    """None: the machine has not sent a report yet."""
+    """Return the host's last hardware report, or None if the machine has not sent one yet."""
     row = db.execute("SELECT report, reported_at FROM hardware WHERE host_id = ?", (host_id,)).fetchone()
     if row is None:
         return None
@@ -39,7 +41,7 @@ def keep(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
 
 
 def update(db: Db, host_id: HostId, step: Callable[[Hardware], Hardware], at: datetime) -> None:
-    """Add what a later report contains."""
+    """Apply `step` to the host's stored hardware, to add a later report. Does nothing if none is stored."""
     if (before := get(db, host_id)) is not None:
         _write(db, host_id, step(before.hardware), at)
 
@@ -51,11 +53,11 @@ class Entry:
     hardware: Hardware
     first_at: datetime
     last_at: datetime
-    """The last report of it."""
+    """When it was last reported."""
 
 
 def history(db: Db, host_id: HostId) -> list[Entry]:
-    """Newest first."""
+    """Return the hardware that the host has had, newest first."""
     rows = db.execute("SELECT * FROM hardware_history WHERE host_id = ? ORDER BY id DESC", (host_id,))
     return [
         Entry(
@@ -68,7 +70,10 @@ def history(db: Db, host_id: HostId) -> list[Entry]:
 
 
 def remember(db: Db, host_id: HostId, at: datetime) -> str:
-    """Add the complete report to the history. Returns the differences, or an empty string."""
+    """Add the host's complete report to the history, and return a message with the changes.
+
+    Without changes, it refreshes the newest entry. The message is then empty, as for the first report.
+    """
     if (reported := get(db, host_id)) is None:
         return ""
     before = next(iter(history(db, host_id)), None)
@@ -93,6 +98,7 @@ def remember(db: Db, host_id: HostId, at: datetime) -> str:
 
 
 def _write(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
+    """Replace the host's last hardware report."""
     db.execute(
         """INSERT INTO hardware (host_id, reported_at, report) VALUES (?, ?, ?)
            ON CONFLICT (host_id)

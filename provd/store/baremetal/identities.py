@@ -15,8 +15,9 @@ Waiting = tuple[Host, Question, Identity, Identity | None]
 
 
 def get(db: Db, host_id: HostId) -> HostIdentity:
+    """Return what is known about the host's machine. The identity is empty if nothing is stored."""
     row = db.execute("SELECT * FROM identities WHERE host_id = ?", (host_id,)).fetchone()
-    return _identity(row) if row is not None else HostIdentity()
+    return _identity_from_row(row) if row is not None else HostIdentity()
 
 
 def put(db: Db, host_id: HostId, identity: HostIdentity) -> None:
@@ -34,19 +35,20 @@ def put(db: Db, host_id: HostId, identity: HostIdentity) -> None:
 
 
 def update(db: Db, host_id: HostId, step: Callable[[HostIdentity], HostIdentity]) -> HostIdentity:
+    """Apply `step` to the host's identity, then store and return the result."""
     identity = step(get(db, host_id))
     put(db, host_id, identity)
     return identity
 
 
 def undecided(db: Db) -> dict[HostId, HostIdentity]:
-    """The hosts with a machine that is not confirmed."""
+    """Return the identities of the hosts with a machine that is not confirmed."""
     rows = db.execute("SELECT * FROM identities WHERE undecided IS NOT NULL ORDER BY host_id")
-    return {HostId(row["host_id"]): _identity(row) for row in rows}
+    return {HostId(row["host_id"]): _identity_from_row(row) for row in rows}
 
 
 def questions(db: Db, must_confirm: Callable[[Host], bool]) -> Iterator[Waiting]:
-    """What operators have to decide."""
+    """Yield each host whose unconfirmed machine waits for the decision of an operator."""
     for host_id, identity in undecided(db).items():
         host = hosts.get(db, host_id)
         question = identity.question(host.state, must_confirm=must_confirm(host))
@@ -55,7 +57,10 @@ def questions(db: Db, must_confirm: Callable[[Host], bool]) -> Iterator[Waiting]
 
 
 def decide(db: Db, host_id: HostId, key: str, *, accept: bool) -> Identity:
-    """Accept the undecided machine as this host, or forget it. Raises `Conflict` if it is not `key`."""
+    """Accept the undecided machine as this host, or forget it, and return that machine.
+
+    Raises `Conflict` if it is not `key`.
+    """
     before = get(db, host_id)
     machine = before.undecided
     if machine is None or machine.key != key:
@@ -76,7 +81,7 @@ def _text(identity: Identity | None) -> str | None:
     return to_json(identity) if identity is not None else None
 
 
-def _identity(row: sqlite3.Row) -> HostIdentity:
+def _identity_from_row(row: sqlite3.Row) -> HostIdentity:
     def parsed(text: str | None) -> Identity | None:
         return from_json(text, Identity) if text is not None else None
 

@@ -16,7 +16,7 @@ def put(db: Db, operation_id: OperationId, inspection: Inspection) -> None:
 
 
 def find(db: Db, operation_id: OperationId) -> Inspection | None:
-    """None: it is another kind of operation."""
+    """Return what an inspection has found, or None for another kind of operation."""
     row = db.execute("SELECT record FROM inspections WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["record"], Inspection) if row is not None else None
 
@@ -28,6 +28,7 @@ def get(db: Db, operation_id: OperationId) -> Inspection:
 
 
 def latest(db: Db, host_id: HostId) -> OperationId | None:
+    """Return the ID of the host's last inspection, or None."""
     row = db.execute(
         """SELECT max(id) FROM inspections CROSS JOIN operations ON id = operation_id
             WHERE host_id = ?""",
@@ -37,7 +38,10 @@ def latest(db: Db, host_id: HostId) -> OperationId | None:
 
 
 def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
-    """The host's last operation, if that is an inspection. Any other one may have changed the disks."""
+    """Return the host's last operation and its findings, if that is an inspection.
+
+    Any other operation may have changed the disks.
+    """
     for operation in operations.latest(db, 1, host_id=host_id):
         if (inspection := find(db, operation.id)) is not None:
             return operation, inspection
@@ -45,7 +49,7 @@ def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
 
 
 def open_hosts(db: Db) -> frozenset[HostId]:
-    """The hosts whose last operation is an inspection that runs or has succeeded."""
+    """Return the hosts whose last operation is an inspection that runs or has succeeded."""
     rows = db.execute(
         """SELECT host_id FROM inspections CROSS JOIN operations AS o ON id = operation_id
             WHERE coalesce(outcome, 'done') = 'done'

@@ -4,16 +4,17 @@ from provd.domain.hosts import OperationId
 from provd.store.database import Db
 
 MOST_KEPT = 200
-"""About 12 MB."""
+"""The number of logs to keep, about 12 MB."""
 
 
 def of(db: Db, operation_id: OperationId) -> str:
-    """Empty if there is none."""
+    """Return the installer's log of an operation, or an empty text."""
     row = db.execute("SELECT log FROM installer_logs WHERE operation_id = ?", (operation_id,)).fetchone()
     return str(row["log"]) if row is not None else ""
 
 
 def put(db: Db, operation_id: OperationId, log: str) -> None:
+    """Store the installer's log of an operation, and delete the oldest logs above `MOST_KEPT`."""
     db.execute("INSERT OR REPLACE INTO installer_logs (operation_id, log) VALUES (?, ?)", (operation_id, log))
     db.execute(
         """DELETE FROM installer_logs WHERE operation_id IN

@@ -1,4 +1,4 @@
-"""The systems that operations take instead of installing one."""
+"""The manually installed systems that operations use instead of installing one."""
 
 import json
 
@@ -15,18 +15,19 @@ def put(db: Db, operation_id: OperationId, system: ManualInstall) -> None:
 
 
 def of(db: Db, operation_id: OperationId) -> ManualInstall | None:
+    """Return the manual installation that the operation uses, or None."""
     row = db.execute("SELECT system FROM hand_installed WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["system"], ManualInstall) if row else None
 
 
 def last(db: Db, host_id: HostId) -> ManualInstall | None:
-    """A retry continues with it."""
+    """Return the host's latest manual installation, or None. A retry continues with it."""
     query = "SELECT max(id) FROM hand_installed JOIN operations ON id = operation_id WHERE host_id = ?"
     return of(db, db.execute(query, (host_id,)).fetchone()[0])
 
 
 def unfinished(db: Db, host_id: HostId) -> frozenset[str]:
-    """The machine IDs of those that attempts have taken since the host last got a system."""
+    """Return the machine IDs of the manual installations tried since the host last got a system."""
     rows = db.execute(
         """SELECT json_extract(system, '$.machine_id')
              FROM hand_installed JOIN operations ON id = operation_id

@@ -26,19 +26,20 @@ def get(db: Db, operation_id: OperationId) -> SelftestRecord:
 
 
 def of_machine(db: Db, mac: Mac) -> SelftestRecord | None:
+    """Return the test installation whose virtual machine has this MAC, or None."""
     row = db.execute("SELECT * FROM selftests WHERE mac = ?", (str(mac),)).fetchone()
     return _record(row) if row is not None else None
 
 
 def running_on(db: Db, host_id: HostId) -> OperationId | None:
-    """The test whose machine this host is."""
+    """Return the test installation whose virtual machine this host is, or None."""
     query = "SELECT operation_id FROM selftests JOIN hosts USING (mac) WHERE id = ?"
     row = db.execute(query, (host_id,)).fetchone()
     return OperationId(row[0]) if row is not None else None
 
 
 def latest(db: Db, limit: int) -> list[SelftestRecord]:
-    """Newest first, and also older ones whose machine exists."""
+    """Return the latest `limit` tests, and older ones whose machine exists, newest first."""
     rows = db.execute(
         """SELECT * FROM selftests
             WHERE NOT is_gone OR operation_id IN (SELECT operation_id FROM selftests ORDER BY 1 DESC LIMIT ?)
@@ -49,7 +50,7 @@ def latest(db: Db, limit: int) -> list[SelftestRecord]:
 
 
 def left_over(db: Db) -> list[SelftestRecord]:
-    """Those whose operation has ended, and whose machine may exist."""
+    """Return the tests whose operation has ended, and whose virtual machine may still exist."""
     rows = db.execute(
         """SELECT selftests.* FROM selftests JOIN operations ON id = operation_id
             WHERE NOT is_gone AND outcome IS NOT NULL ORDER BY id"""
@@ -62,15 +63,18 @@ def set_proof(db: Db, operation_id: OperationId, proof: Proof) -> None:
 
 
 def keep(db: Db, operation_id: OperationId, until: datetime) -> None:
+    """Record until when the test's virtual machine is kept."""
     query = "UPDATE selftests SET keep_until = ? WHERE operation_id = ?"
     db.execute(query, (timestamp(until), operation_id))
 
 
 def set_ended(db: Db, operation_id: OperationId) -> None:
+    """Record that the virtual machine stopped, crashed or was destroyed during the test."""
     db.execute("UPDATE selftests SET has_ended = 1 WHERE operation_id = ?", (operation_id,))
 
 
 def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
+    """Record whether the test's virtual machine is gone, or why not, and clear `keep_until`."""
     query = "UPDATE selftests SET is_gone = ?, note = ?, keep_until = NULL WHERE operation_id = ?"
     db.execute(query, (is_gone, note, operation_id))
 

@@ -17,7 +17,7 @@ def put(db: Db, operation_id: OperationId, wipe: Wipe) -> None:
 
 
 def find(db: Db, operation_id: OperationId) -> Wipe | None:
-    """None: the operation erases no disks, except for an installation."""
+    """Return the operation's wipe, or None if it erases no disks except for an installation."""
     row = db.execute("SELECT record FROM wipes WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["record"], Wipe) if row is not None else None
 
@@ -29,19 +29,21 @@ def get(db: Db, operation_id: OperationId) -> Wipe:
 
 
 def update(db: Db, operation_id: OperationId, step: Callable[[Wipe], Wipe]) -> Wipe:
+    """Apply `step` to the operation's wipe, then store and return the result."""
     wipe = step(get(db, operation_id))
     put(db, operation_id, wipe)
     return wipe
 
 
 def is_erasing(db: Db, host_id: HostId) -> bool:
+    """Whether the host's active operation has given the order to erase disks."""
     operation = operations.active_on(db, host_id)
     wipe = find(db, operation.id) if operation is not None else None
     return wipe is not None and wipe.ordered_at is not None
 
 
 def with_certificate(db: Db, limit: int, host_id: HostId | None = None) -> list[OperationId]:
-    """The latest operations that have erased disks, newest first; optionally of one host."""
+    """Return the latest operations that have ordered disks erased, newest first, optionally of one host."""
     rows = db.execute(
         """SELECT operation_id FROM wipes JOIN operations ON id = operation_id
             WHERE record ->> 'ordered_at' IS NOT NULL AND (?1 IS NULL OR host_id = ?1)

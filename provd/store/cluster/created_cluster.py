@@ -12,17 +12,18 @@ class CreatedCluster:
     first_host: HostId | None
     """The host that creates it. None: it has done so, or was removed."""
     sealed_key: bytes
-    """provd's SSH key for all members."""
+    """provd's SSH key for all nodes."""
     sealed_token: bytes | None = None
     """provd's API token. None, like the address, until the cluster exists."""
     address: str | None = None
     fingerprint: str | None = None
-    """SHA-256 of the first member's API certificate."""
+    """SHA-256 of the first node's API certificate."""
     no_subscription: bool = field(default=False, converter=bool)
-    """Its owner has none, so new nodes need the repository no-subscription."""
+    """Whether its owner has no subscription, so that new nodes need the repository no-subscription."""
 
     @property
     def exists(self) -> bool:
+        """Whether the cluster is there already, and not only planned."""
         return self.address is not None
 
 
@@ -32,7 +33,7 @@ def get(db: Db) -> CreatedCluster | None:
 
 
 def put(db: Db, cluster: CreatedCluster) -> None:
-    """Replaces the former one."""
+    """Store the cluster in place of the former one."""
     db.execute("DELETE FROM created_cluster")
     db.execute(
         """INSERT INTO created_cluster
@@ -55,7 +56,7 @@ def set_subscription(db: Db, has_one: bool) -> None:
 
 
 def finish(db: Db, host_id: HostId) -> None:
-    """From now on, `host_id` is a member like the others."""
+    """Record that `host_id` has created the cluster, and is a node like the others from here on."""
     db.execute("UPDATE created_cluster SET first_host = NULL WHERE first_host = ?", (host_id,))
 
 

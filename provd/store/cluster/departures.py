@@ -1,4 +1,4 @@
-"""Members that are leaving the cluster, and the lock for membership changes.
+"""Nodes that are leaving the cluster, and the lock for membership changes.
 
 The lock is a row in `locks`. It survives a restart of the daemon, and a trigger releases it when the
 operation ends.
@@ -35,12 +35,16 @@ def put(db: Db, operation_id: OperationId, departure: Departure) -> None:
 
 
 def of(db: Db, operation_id: OperationId) -> Departure | None:
+    """Return how the operation's node leaves the cluster, or None if it has no such record."""
     row = db.execute("SELECT * FROM departures WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_row(row, Departure) if row is not None else None
 
 
 def name_in_cluster(db: Db, operation_id: OperationId, hostname: str) -> str:
-    """As the cluster spells the operation's host, or did before the host left. Host names are lower case."""
+    """Return the name of the operation's host as the cluster spells it, or did before the host left.
+
+    Host names are lower case. Falls back to `hostname`.
+    """
     row = db.execute(
         """SELECT coalesce(
                   (SELECT node FROM departures WHERE operation_id = ?1),
@@ -59,7 +63,7 @@ def set_stage(db: Db, operation_id: OperationId, stage: Stage) -> None:
 
 
 def released(db: Db) -> frozenset[str]:
-    """Members that an operation may power off at any time, but has not removed yet."""
+    """Return the nodes that an operation may power off at any time, but has not removed yet."""
     rows = db.execute(
         """SELECT node FROM departures JOIN operations ON id = operation_id
             WHERE outcome IS NULL AND stage = ?""",
@@ -69,7 +73,7 @@ def released(db: Db) -> frozenset[str]:
 
 
 def returning(db: Db) -> frozenset[str]:
-    """Nodes that have left the cluster, and whose running rebuild adds them again."""
+    """Return the nodes that have left the cluster, and whose running rebuild adds them again."""
     rows = db.execute(
         """SELECT node FROM departures JOIN operations ON id = operation_id
             WHERE outcome IS NULL AND stage = ? AND kind IS NOT ?""",
@@ -79,7 +83,7 @@ def returning(db: Db) -> frozenset[str]:
 
 
 def gone(db: Db) -> frozenset[str]:
-    """Nodes that provd has removed or replaced, and that are not back yet. The names are lower case."""
+    """Return the nodes that provd has removed or replaced, and that are not back yet, in lower case."""
     rows = db.execute(
         """SELECT lower(node) FROM departures
              JOIN operations ON operations.id = operation_id JOIN hosts ON hosts.id = host_id
@@ -90,7 +94,7 @@ def gone(db: Db) -> frozenset[str]:
 
 
 def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]:
-    """Nodes that running operations other than `except_for` add, remove or keep offline.
+    """Return the nodes that running operations other than `except_for` add, remove or keep offline.
 
     Such a node may go offline at any time. It is back or removed when its operation ends.
     """
@@ -107,7 +111,7 @@ def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]
 
 
 def affected(db: Db) -> frozenset[str]:
-    """Like `changing`, and the members that running operations update, empty, fill or recover."""
+    """Return the nodes of `changing`, and those that running operations update, empty, fill or recover."""
     rows = db.execute(
         """SELECT node FROM departures JOIN operations ON id = operation_id
             WHERE outcome IS NULL AND stage = ?
@@ -120,7 +124,7 @@ def affected(db: Db) -> frozenset[str]:
 
 @frozen(kw_only=True)
 class LockHolder:
-    """The operation that may change the cluster's members now."""
+    """The operation that may change the cluster's membership now."""
 
     operation_id: OperationId
     hostname: str
@@ -144,7 +148,7 @@ def lock_holder(db: Db) -> LockHolder | None:
 
 
 def acquire_lock(db: Db, operation_id: OperationId, at: datetime) -> bool:
-    """True if the operation now holds the lock, or already did."""
+    """Try to take the membership lock. Return True if the operation holds it, also from before."""
     db.execute(
         "INSERT INTO locks (name, operation_id, taken_at) VALUES (?, ?, ?) ON CONFLICT (name) DO NOTHING",
         (CLUSTER, operation_id, timestamp(at)),
@@ -154,4 +158,5 @@ def acquire_lock(db: Db, operation_id: OperationId, at: datetime) -> bool:
 
 
 def release_lock(db: Db, operation_id: OperationId) -> None:
+    """Release the membership lock if this operation holds it."""
     db.execute("DELETE FROM locks WHERE name = ? AND operation_id = ?", (CLUSTER, operation_id))

@@ -1,4 +1,4 @@
-"""The members that have had a host. If an operator has removed it, provd does not import them again."""
+"""The nodes that have had a host. If an operator has removed it, provd does not import them again."""
 
 from collections.abc import Iterable
 
@@ -6,7 +6,7 @@ from provd.store.database import Db
 
 
 def names(db: Db) -> set[str]:
-    """In lower case."""
+    """Return the names of the nodes that have had a host, in lower case."""
     return {row["name"] for row in db.execute("SELECT name FROM hosted_members")}
 
 

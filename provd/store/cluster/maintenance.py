@@ -1,4 +1,4 @@
-"""Which members provd has emptied. It follows from their leftovers and steps."""
+"""Which nodes provd has emptied. It follows from their steps, finished and unfinished."""
 
 from datetime import datetime
 
@@ -15,33 +15,39 @@ START, END, CONFIRM = "start_maintenance", "end_maintenance", "confirm_empty"
 
 def is_on(db: Db, host_id: HostId) -> bool:
     """Whether an operator has put the host into maintenance. Only an operator ends it."""
-    owed = unfinished_steps.steps(db, host_id)
-    if move.WAITS in owed:
+    unfinished = unfinished_steps.steps(db, host_id)
+    if move.WAITS in unfinished:
         return waits_for_hardware(db, host_id)
-    return END in owed and CONFIRM in steps.done_since(db, host_id, START)
+    return END in unfinished and CONFIRM in steps.done_since(db, host_id, START)
 
 
 def waits_for_hardware(db: Db, host_id: HostId) -> bool:
-    """A prepared move is a maintenance, until a replacement takes the host."""
+    """Whether the host waits for the new disk or machine of a prepared move.
+
+    That counts as a maintenance, until a replacement takes the host.
+    """
     states = (State.READY, State.REGISTERED)
     return move.WAITS in unfinished_steps.steps(db, host_id) and hosts.get(db, host_id).state in states
 
 
 def closed(db: Db) -> frozenset[str]:
-    """The members that take no guests. HA only knows of them if it has a service."""
+    """Return the nodes that take no guests, because their maintenance has not ended.
+
+    HA only knows of them if it has a service.
+    """
     rows = db.execute("SELECT hostname FROM leftovers JOIN hosts ON id = host_id WHERE step = ?", (END,))
     return frozenset(row["hostname"] for row in rows)
 
 
 def may_be_off(db: Db) -> frozenset[str]:
-    """The members that an operator can switch off at any time."""
+    """Return the nodes in maintenance, which an operator can switch off at any time."""
     query = "SELECT id, hostname FROM leftovers JOIN hosts ON id = host_id WHERE step IN (?, ?)"
     rows = db.execute(query, (END, move.WAITS))
     return frozenset(row["hostname"] for row in rows.fetchall() if is_on(db, row["id"]))
 
 
 def ended_since(db: Db, moment: datetime) -> frozenset[str]:
-    """The members whose HA maintenance provd has ended after that moment."""
+    """Return the nodes whose HA maintenance provd has ended after that moment."""
     rows = db.execute(
         """SELECT operations.hostname FROM operations CROSS JOIN activity ON operation_id = operations.id
             WHERE (finished_at IS NULL OR finished_at > :moment) AND event = :event AND at > :moment""",

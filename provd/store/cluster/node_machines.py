@@ -1,4 +1,4 @@
-"""The machines of cluster members, also of clusters that provd no longer manages."""
+"""The machines of cluster nodes, also of clusters that provd no longer manages."""
 
 import json
 from collections.abc import Iterable
@@ -15,6 +15,7 @@ from provd.store.json_columns import from_json, to_json
 
 
 def everyone(db: Db) -> list[NodeMachine]:
+    """Return the machines of all known nodes, including former ones."""
     return [
         NodeMachine(
             name=row["name"],
@@ -29,24 +30,24 @@ def everyone(db: Db) -> list[NodeMachine]:
 
 
 def current(db: Db) -> list[NodeMachine]:
-    """Those of the cluster that provd manages."""
-    return [one for one in everyone(db) if not one.former]
+    """Return the machines of the nodes in the cluster that provd manages."""
+    return [node for node in everyone(db) if not node.former]
 
 
 def is_member(db: Db, host: Host) -> bool:
     """Whether the cluster last listed a node with its name that is not known to be another machine."""
-    machines = (one.machine for one in current(db) if one.is_called(host.hostname))
-    return any(not one.links or one.has(host.mac) for one in machines)
+    machines = (node.machine for node in current(db) if node.is_called(host.hostname))
+    return any(not machine.links or machine.has(host.mac) for machine in machines)
 
 
 def of_host(db: Db, host: Host) -> Recognized | None:
-    """The member whose machine `host` is, according to what provd knows about both."""
+    """Return the node whose machine `host` is, according to what provd knows about both, or None."""
     addresses = [str(host.ip)] if host.ip is not None else []
     return recognize(everyone(db), host.hostname, host.mac, identities.get(db, host.id).known, addresses)
 
 
 def put(db: Db, member: NodeMachine) -> None:
-    """Replaces the current member with this name."""
+    """Store a node's machine, in place of the current node with this name."""
     db.execute(
         """INSERT OR REPLACE INTO member_machines (name, cluster, addresses, machine, read_at, former)
            VALUES (?, ?, ?, ?, ?, ?)""",
@@ -63,35 +64,48 @@ def put(db: Db, member: NodeMachine) -> None:
 
 def replace_all(db: Db, members: Iterable[NodeMachine]) -> None:
     db.execute("DELETE FROM member_machines")
-    for member in members:
-        put(db, member)
+    for node in members:
+        put(db, node)
 
 
 def as_listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
-    """All machines, updated with the members that `cluster` lists. Writes nothing."""
+    """Return all known machines, updated with the nodes that `cluster` lists. Writes nothing.
+
+    A node that it does not list is left out, unless the cluster lacks quorum. Nodes of other clusters become
+    former ones.
+    """
     known = everyone(db)
-    ours = {one.name.lower(): one for one in known if not one.former and one.cluster in ("", cluster.name)}
-    found = [evolve(one, former=True) for one in known if one not in ours.values()]
+    ours = {
+        machine.name.lower(): machine
+        for machine in known
+        if not machine.former and machine.cluster in ("", cluster.name)
+    }
+    machines = [evolve(machine, former=True) for machine in known if machine not in ours.values()]
     for node in cluster.nodes:
         before = ours.pop(node.name.lower(), NodeMachine(name=node.name))
-        addresses = sorted({str(one) for one in (node.address, *node.links.values()) if one is not None})
-        found.append(evolve(before, cluster=cluster.name, addresses=tuple(addresses)))
-    # A member without quorum may not know that others have joined.
-    return found if cluster.quorate else [*found, *ours.values()]
+        addresses = sorted(
+            {str(address) for address in (node.address, *node.links.values()) if address is not None}
+        )
+        machines.append(evolve(before, cluster=cluster.name, addresses=tuple(addresses)))
+    # A node without quorum may not know that others have joined.
+    return machines if cluster.quorate else [*machines, *ours.values()]
 
 
 def retire(db: Db) -> None:
-    """provd no longer manages the cluster."""
+    """Mark all machines as former nodes, because provd no longer manages their cluster."""
     db.execute("UPDATE member_machines SET former = 1")
 
 
 def after_erasing(db: Db, host: Host, *, joined: bool = False) -> None:
-    """The machine of `host` no longer has its old system. `joined`: the new one is a member."""
-    replace_all(db, [one for one in everyone(db) if not one.machine.has(host.mac)])
+    """Forget the nodes that the machine of `host` was, because its old system is erased.
+
+    With `joined`, record it as the node that its new system is.
+    """
+    replace_all(db, [node for node in everyone(db) if not node.machine.has(host.mac)])
     if joined and (machine := identities.get(db, host.id).known) is not None:
         put(db, NodeMachine(name=host.hostname, machine=machine))
 
 
 def forget(db: Db, name: str) -> bool:
-    """Whether there was such a member."""
+    """Delete the machines of the nodes with this name, and return whether there was one."""
     return db.execute("DELETE FROM member_machines WHERE name = ?", (name,)).rowcount > 0

@@ -1,4 +1,4 @@
-"""The last known cluster members. provd uses them if the configured member is offline."""
+"""The last known cluster nodes. provd uses them if the configured node is offline."""
 
 import json
 from collections.abc import Collection, Iterable
@@ -22,7 +22,7 @@ class KnownNode:
 
 
 def everyone(db: Db) -> tuple[KnownNode, ...]:
-    """Sorted by last contact, most recent first."""
+    """Return the known nodes, the most recently seen first."""
     rows = db.execute("SELECT * FROM cluster_members ORDER BY seen_at DESC, name")
     return tuple(
         KnownNode(
@@ -37,13 +37,13 @@ def everyone(db: Db) -> tuple[KnownNode, ...]:
 
 
 def remember(db: Db, seen: Iterable[KnownNode]) -> None:
-    """Add or update members. Pinned host keys are kept. Names are case-insensitive."""
+    """Add or update nodes. Pinned host keys are kept. Names are case-insensitive."""
     db.executemany(
         """INSERT INTO cluster_members (name, address, fingerprint, seen_at) VALUES (?, ?, ?, ?)
            ON CONFLICT (name) DO UPDATE
               SET name = excluded.name, address = excluded.address, fingerprint = excluded.fingerprint,
                   seen_at = excluded.seen_at""",
-        [(one.name, one.address, one.fingerprint, timestamp(one.seen_at)) for one in seen],
+        [(node.name, node.address, node.fingerprint, timestamp(node.seen_at)) for node in seen],
     )
 
 
@@ -52,5 +52,5 @@ def pin_host_keys(db: Db, name: str, keys: Collection[str]) -> None:
 
 
 def forget(db: Db, names: Iterable[str]) -> int:
-    """Returns the number of deleted members."""
+    """Delete these nodes, and return how many were deleted."""
     return db.executemany("DELETE FROM cluster_members WHERE name = ?", [(name,) for name in names]).rowcount

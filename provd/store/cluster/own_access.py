@@ -4,7 +4,10 @@ from provd.store.database import Db
 
 
 def user(db: Db) -> str | None:
-    """None: it is derived from the sealing key. A recovered provd shares that key with the former one."""
+    """Return provd's user in the cluster, or None if that is derived from the sealing key.
+
+    A recovered provd shares that key with the former one.
+    """
     name: str | None = db.execute("SELECT user FROM own_access").fetchone()[0]
     return name
 
@@ -14,6 +17,7 @@ def set_user(db: Db, name: str) -> None:
 
 
 def sealed_token(db: Db) -> bytes | None:
+    """Return the encrypted API token that has replaced the one from a file, or None."""
     sealed: bytes | None = db.execute("SELECT sealed_token FROM own_access").fetchone()[0]
     return sealed
 

@@ -6,7 +6,10 @@ from provd.store.json_columns import from_json, to_ascii_json
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:
-    """Return all records. Whoever dismisses the unfinished step gives up a copy, but not the jobs."""
+    """Return the paused replication of each guest.
+
+    Dismissing the unfinished step discards a copy of the guest's data, but not the jobs.
+    """
     rows = db.execute("SELECT * FROM paused_replication ORDER BY vmid")
     return {row["vmid"]: from_json(row["record"], PausedReplication) for row in rows}
 

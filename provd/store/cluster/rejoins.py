@@ -15,6 +15,8 @@ from provd.store.operations import SealedKey
 
 @frozen(kw_only=True)
 class Retry:
+    """The SSH key with which a host's failed join can be retried."""
+
     operation_id: OperationId
     """The operation that created the key. Needed to decrypt it."""
     key: SealedKey
@@ -33,7 +35,7 @@ def put(db: Db, host_id: HostId, retry: Retry) -> None:
 
 
 def of(db: Db, host_id: HostId, at: datetime) -> Retry | None:
-    """None if there is no key, or it has expired."""
+    """Return the key for retrying the host's join, or None if there is none or it has expired."""
     row = db.execute(
         "SELECT * FROM retries WHERE host_id = ? AND expires_at > ?", (host_id, timestamp(at))
     ).fetchone()

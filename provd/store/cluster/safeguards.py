@@ -1,4 +1,4 @@
-"""What must hold before the member of an operation leaves its cluster."""
+"""What must hold before the node of an operation leaves its cluster."""
 
 from collections.abc import Iterable
 
@@ -32,11 +32,13 @@ def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
 
 
 def set_stayed(db: Db, operation_id: OperationId, vmids: Iterable[int]) -> None:
+    """Record the guests that were still on the node when it was found ok to stop."""
     stayed = " ".join(map(str, sorted(vmids)))
     db.execute("UPDATE safeguards SET stayed = ? WHERE operation_id = ?", (stayed, operation_id))
 
 
 def of(db: Db, operation_id: OperationId) -> Safeguards:
+    """Return the safeguards of an operation, or the defaults if none are stored."""
     row = db.execute("SELECT * FROM safeguards WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
         return Safeguards()
@@ -55,7 +57,7 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
 
 
 def earlier_ceph_nodes(db: Db, operation_id: OperationId) -> list[str]:
-    """The Ceph nodes whose rebuilds began before this operation and have not ended."""
+    """Return the Ceph nodes whose rebuilds began before this operation and have not ended."""
     rows = db.execute(
         """SELECT hostname FROM safeguards JOIN operations ON id = operation_id
             WHERE ceph AND outcome IS NULL AND id < ? ORDER BY id""",

@@ -11,6 +11,7 @@ from provd.store.guests import guest_orders
 
 
 def new_record(operation: Operation) -> NewActivity:
+    """Return the activity row which warns that the operation's node has shown a sign of life."""
     return NewActivity(
         event=Event.NODE_SIGN_OF_LIFE,
         level=Level.WARNING,
@@ -21,6 +22,7 @@ def new_record(operation: Operation) -> NewActivity:
 
 
 def is_recorded(db: Db, operation: Operation) -> bool:
+    """Whether the operation's log says that its node has shown a sign of life."""
     return activity.has_in(db, operation.id, [Event.NODE_SIGN_OF_LIFE])
 
 
@@ -34,6 +36,11 @@ def watched(db: Db) -> list[tuple[Operation, tuple[Contact, ...]]]:
 
 
 def _needs_node_off(db: Db, operation: Operation) -> bool:
+    """Whether the operation relies on its node being off.
+
+    That holds for guest orders that move a guest or state that it is off, and for a replacement until the
+    node has left the cluster.
+    """
     if operation.kind is Kind.GUESTS:
         orders = guest_orders.orders(db, operation.id)
         return orders.old_system_is_off or any(order.target for order in orders.guests)
@@ -42,6 +49,7 @@ def _needs_node_off(db: Db, operation: Operation) -> bool:
 
 
 def _disproving_contacts(db: Db, operation: Operation) -> tuple[Contact, ...]:
+    """Return the kinds of contact with the node which prove that its old system runs."""
     successor = manual_installs.of(db, operation.id)
     if successor is not None and successor.is_resumed:  # It can have the node's address and certificate.
         return (Contact.ONLINE,)

@@ -11,10 +11,10 @@ from provd.store.database import Db
 
 
 def by_guest(db: Db) -> dict[int, list[TemporaryOption]]:
-    found: dict[int, list[TemporaryOption]] = {}
+    options: dict[int, list[TemporaryOption]] = {}
     for vmid, *values in db.execute("SELECT vmid, key, name, value, original FROM temporary_options"):
-        found.setdefault(vmid, []).append(TemporaryOption(*values))
-    return found
+        options.setdefault(vmid, []).append(TemporaryOption(*values))
+    return options
 
 
 def add(db: Db, host_id: HostId, vmid: int, options: Iterable[TemporaryOption]) -> None:
@@ -27,6 +27,7 @@ def add(db: Db, host_id: HostId, vmid: int, options: Iterable[TemporaryOption]) 
 
 
 def forget(db: Db, vmid: int) -> None:
+    """Delete the records of a guest's temporary options, and their unfinished step."""
     db.execute("DELETE FROM temporary_options WHERE vmid = ?", (vmid,))
     db.execute("DELETE FROM leftovers WHERE step = ?", (_step(vmid),))
 
@@ -38,4 +39,5 @@ def is_in_use(db: Db, vmid: int) -> bool:
 
 
 def _step(vmid: int) -> str:
+    """Return the name of the unfinished step for a guest's temporary options."""
     return f"options_{vmid}"

@@ -21,14 +21,17 @@ _ROWS: Mapping[Event, tuple[Event, str]] = {
 
 
 def deprecated_row(db: Db, new: NewActivity) -> NewActivity | None:
-    """The row that precedes `new`, if that is the first of its name in an operation."""
+    """Return the row with a deprecated event to write before `new`, or None if it needs none.
+
+    Only the first row with its event in an operation gets one.
+    """
     if new.event not in _ROWS or new.host_id is None or new.operation_id is None:
         return None
     if activity.has_in(db, new.operation_id, [new.event]):
         return None
     event, message = _ROWS[new.event]
     if event is Event.HOST_WAKE and State.PXE_READY not in [
-        one.state for one in hosts.some(db, [new.host_id])
+        host.state for host in hosts.some(db, [new.host_id])
     ]:
         return None
     return evolve(new, event=event, message=message, level=Level.INFO)

@@ -25,20 +25,28 @@ fi"""
 
 
 def last_activity_before_update(store: Store) -> datetime | None:
-    """None unless the database comes from 0.1, and its running operations have logged nothing since."""
+    """Return when the running operations of a database from 0.1 last logged something.
+
+    None if the database is not from 0.1, or they have logged something since the update.
+    """
     copy = copy_before_update(store.path, SCHEMA)
     if not copy.exists():
         return None
     times = store.read(
         lambda db: [
-            line.at for one in operations.active(db) for line in activity.latest(db, 1, operation_id=one.id)
+            line.at
+            for operation in operations.active(db)
+            for line in activity.latest(db, 1, operation_id=operation.id)
         ]
     )
     return max(times) if times and max(times).timestamp() <= copy.stat().st_mtime else None
 
 
 def answer_token(answer: bytes) -> Secret | None:
-    """The token in an answer file of 0.1, which used one random token for both URLs. None for newer files."""
+    """Return the token in an answer file of 0.1, which used one random token for both URLs.
+
+    None for newer files.
+    """
     document = tomllib.loads(answer.decode())
     script, report = (
         parse_qs(urlsplit(document[section]["url"]).query).get("token")

@@ -1,4 +1,7 @@
-"""The guests of a host that sit out its installation. They outlive an operation, with their leftover."""
+"""The guests that get a final backup before their host is installed, and come back afterwards.
+
+Their records outlive an operation, as an unfinished step.
+"""
 
 from collections.abc import Iterable
 
@@ -13,38 +16,46 @@ from provd.store.json_columns import from_json, to_json
 
 
 def of(db: Db, host_id: HostId) -> dict[int, BackedUpGuest]:
-    """In the order in which they start."""
+    """Return the host's guests that have to come back, by ID, in the order in which they start."""
     rows = db.execute("SELECT vmid, record FROM sitters WHERE host_id = ? ORDER BY rowid DESC", (host_id,))
     return {row["vmid"]: from_json(row["record"], BackedUpGuest) for row in rows}
 
 
 def vmids(db: Db) -> frozenset[int]:
-    """Of all hosts."""
+    """Return the IDs of the guests that have to come back, of all hosts."""
     return frozenset(row["vmid"] for row in db.execute("SELECT vmid FROM sitters"))
 
 
 def put(db: Db, host_id: HostId, backed_up_guest: BackedUpGuest) -> None:
+    """Add or update a guest that has to come back, and update the host's unfinished step."""
     query = "INSERT INTO sitters VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET record = excluded.record"
     db.execute(query, (host_id, backed_up_guest.vmid, to_json(backed_up_guest)))
     _describe(db, host_id)
 
 
 def remove(db: Db, host_id: HostId, guests: Iterable[int]) -> None:
-    db.executemany("DELETE FROM sitters WHERE host_id = ? AND vmid = ?", [(host_id, one) for one in guests])
+    """Forget these guests, and update or resolve the host's unfinished step."""
+    db.executemany("DELETE FROM sitters WHERE host_id = ? AND vmid = ?", [(host_id, vmid) for vmid in guests])
     _describe(db, host_id)
 
 
 def forget_outdated(db: Db, guests: Iterable[Guest]) -> None:
-    """A guest that runs again has newer data than its final backup, so provd must not restore that."""
-    running = {one.vmid for one in guests if one.status == "running"}
+    """Forget the final backup of each guest that runs again, unless its host has an active operation.
+
+    Such a guest has newer data, so provd must not restore that backup.
+    """
+    running = {guest.vmid for guest in guests if guest.status == "running"}
     for (host_id,) in db.execute("SELECT DISTINCT host_id FROM sitters").fetchall():
-        for one in of(db, host_id).values():
-            if one.backup and one.vmid in running and operations.active_on(db, host_id) is None:
-                put(db, host_id, evolve(one, backup=""))
+        for record in of(db, host_id).values():
+            if record.backup and record.vmid in running and operations.active_on(db, host_id) is None:
+                put(db, host_id, evolve(record, backup=""))
 
 
 def _describe(db: Db, host_id: HostId) -> None:
-    if names := [one.label + (one.backup and f" (from {one.backup})") for one in of(db, host_id).values()]:
+    """List the guests in the host's unfinished step `BRING_BACK`, or resolve it if none is left."""
+    if names := [
+        guest.label + (guest.backup and f" (from {guest.backup})") for guest in of(db, host_id).values()
+    ]:
         message = f"These guests still have to come back: {', '.join(names)}."
         unfinished_steps.put(db, host_id, unfinished_steps.BRING_BACK, message)
     else:

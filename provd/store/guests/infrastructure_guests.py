@@ -1,4 +1,4 @@
-"""What provd has seen of the guests that are servers, and the corrections of the owner."""
+"""What provd has seen of the infrastructure guests, and the corrections of the owner."""
 
 from provd.domain.guests.infrastructure_guests import Servers
 from provd.store.database import Db

@@ -9,20 +9,26 @@ from provd.store.database import Db
 
 
 def everyone(db: Db) -> tuple[Guest, ...]:
+    """Return the remembered guests, sorted by ID, each with the status "unknown"."""
     rows = db.execute("SELECT vmid, kind, node, name FROM known_guests ORDER BY vmid")
     return tuple(Guest(**dict(row), status="unknown") for row in rows)
 
 
 def after(db: Db, listed: Iterable[Guest]) -> tuple[Guest, ...]:
-    """What `everyone` returns once these are remembered. The cluster has no names for an offline node."""
-    names = {one.vmid: one.name for one in everyone(db)}
+    """Return what `everyone` would return once `listed` is remembered.
+
+    Writes nothing. A guest keeps its known name, because the cluster has no names for the guests of an
+    offline node.
+    """
+    names = {guest.vmid: guest.name for guest in everyone(db)}
     return tuple(
-        evolve(one, name=one.name or names.get(one.vmid, ""), status="unknown", template=False)
-        for one in sorted(listed, key=lambda one: one.vmid)
+        evolve(guest, name=guest.name or names.get(guest.vmid, ""), status="unknown", template=False)
+        for guest in sorted(listed, key=lambda guest: guest.vmid)
     )
 
 
 def remember(db: Db, guests: Iterable[Guest]) -> None:
+    """Replace all remembered guests with these."""
     db.execute("DELETE FROM known_guests")
-    rows = [(one.vmid, one.kind, one.node, one.name) for one in guests]
+    rows = [(guest.vmid, guest.kind, guest.node, guest.name) for guest in guests]
     db.executemany("INSERT OR REPLACE INTO known_guests VALUES (?, ?, ?, ?)", rows)

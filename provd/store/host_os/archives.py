@@ -40,7 +40,8 @@ CREATE TABLE archives (
 
 @contextmanager
 def open_archives(path: Path) -> Iterator[Store]:
-    """Creates the file if necessary. Close it soon, so that deleting it frees its space.
+    """Open the database of the archives, and create it if necessary. Close it soon, so that deleting it frees
+    its space.
 
     Raises `StoreError`, but never `StoreUnavailable`, because nothing should wait for this file.
     """
@@ -54,6 +55,7 @@ def open_archives(path: Path) -> Iterator[Store]:
 
 
 def _open(path: Path) -> Store:
+    """Open the database of the archives. A new file gets the schema, and shrinks after deletions."""
     try:
         if not path.exists():
             for suffix in ("-wal", "-shm"):
@@ -71,6 +73,7 @@ def _open(path: Path) -> Store:
 
 
 def add(db: Db, host: Host, operation: Operation, tree: int, files: int, size: int, at: datetime) -> None:
+    """Record the archive that an operation has taken of a host. `tree` is the ID of its content."""
     owner = (host.id, timestamp(host.registered_at), operation.id, timestamp(operation.started_at))
     db.execute(
         "INSERT INTO archives VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)",
@@ -83,7 +86,7 @@ def remove(db: Db, archive_id: int) -> None:
 
 
 def everything(db: Db) -> list[Archive]:
-    """Newest first."""
+    """Return all archives, newest first."""
     return [
         Archive(
             id=row["id"],
@@ -101,4 +104,5 @@ def everything(db: Db) -> list[Archive]:
 
 
 def trees(db: Db) -> set[int]:
-    return {one.tree for one in everything(db)}
+    """Return the IDs of the content trees that archives use."""
+    return {archive.tree for archive in everything(db)}

@@ -1,4 +1,4 @@
-"""The snapshots of each host. They are deleted with it."""
+"""The configuration backups of each host. They are deleted with it."""
 
 import json
 import sqlite3
@@ -14,12 +14,12 @@ from provd.store.database import Db, moment, timestamp
 from provd.store.json_columns import from_plain_json, to_plain_json
 
 KEPT = 5
-"""How many snapshots of a host are kept: regular ones, those of rebuilds, and those without files.
+"""How many backups of a host are kept of each kind: regular, of rebuilds, and without files.
 
 A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
 """
 WEEKS, MONTHS = 4, 6
-"""The newest one is kept for each of so many weeks and months that have one."""
+"""For so many weeks and months that have a regular backup, the newest one of each is kept."""
 HELD = 5
 """How many are kept because the next one has lost essential files."""
 
@@ -27,6 +27,7 @@ _HAS_FILES = "(tree_id IS NOT NULL OR seal_context IS NOT NULL)"
 
 
 def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFacts, at: datetime) -> int:
+    """Store a configuration backup that has no files yet, and return its ID."""
     cursor = db.execute(
         "INSERT INTO snapshots (host_id, operation_id, taken_at, facts) VALUES (?, ?, ?, ?)",
         (host_id, operation_id, timestamp(at), to_plain_json(facts)),
@@ -35,7 +36,9 @@ def add(db: Db, host_id: HostId, operation_id: OperationId | None, facts: NodeFa
 
 
 def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
-    """An operation gets its own copy, whose facts it can change. Raises `NotFound`."""
+    """Copy a backup for an operation, which can then change its facts, and return the new ID. Raises
+    `NotFound`.
+    """
     cursor = db.execute(
         """INSERT INTO snapshots
                   (host_id, operation_id, taken_at, facts, seal_context, sealed_archive, tree_id)
@@ -49,25 +52,30 @@ def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
 
 
 def prune(db: Db) -> None:
-    """Their content stays until the next `content.sweep`."""
+    """Delete each host's unpinned backups that no retention rule keeps.
+
+    Their content stays until the next `content.sweep`.
+    """
     for row in db.execute("SELECT DISTINCT host_id FROM snapshots").fetchall():
         unpinned = _select(db, "host_id = ? AND NOT pinned", row["host_id"])
-        old = {one.id for one in unpinned} - {one.id for one in _to_keep(unpinned)}
-        db.executemany("DELETE FROM snapshots WHERE id = ?", [(one,) for one in old])
+        old = {backup.id for backup in unpinned} - {backup.id for backup in _to_keep(unpinned)}
+        db.executemany("DELETE FROM snapshots WHERE id = ?", [(backup_id,) for backup_id in old])
 
 
 def _to_keep(newest_first: Sequence[ConfigBackup]) -> Iterator[ConfigBackup]:
-    def kind_of(one: ConfigBackup) -> tuple[bool, ...]:
-        return one.has_archive, one.is_regular, one.facts.half_restored
+    """Yield the backups that `KEPT`, `HELD`, `WEEKS` and `MONTHS` keep, some of them more than once."""
+
+    def kind_of(backup: ConfigBackup) -> tuple[bool, ...]:
+        return backup.has_archive, backup.is_regular, backup.facts.half_restored
 
     for kind in set(map(kind_of, newest_first)):
-        yield from [one for one in newest_first if kind_of(one) == kind][:KEPT]
-    regular = [one for one in newest_first if one.is_regular and not one.facts.half_restored]
-    yield from [one for one in regular if one.held][:HELD]
+        yield from [backup for backup in newest_first if kind_of(backup) == kind][:KEPT]
+    regular = [backup for backup in newest_first if backup.is_regular and not backup.facts.half_restored]
+    yield from [backup for backup in regular if backup.held][:HELD]
     for period, count in (("%G-%V", WEEKS), ("%Y-%m", MONTHS)):
         newest: dict[str, ConfigBackup] = {}
-        for one in regular:
-            newest.setdefault(one.taken_at.strftime(period), one)
+        for backup in regular:
+            newest.setdefault(backup.taken_at.strftime(period), backup)
         yield from list(newest.values())[:count]
 
 
@@ -76,20 +84,23 @@ def set_facts(db: Db, snapshot_id: int, facts: NodeFacts) -> None:
 
 
 def set_missing(db: Db, snapshot_id: int, missing: str) -> None:
+    """Store, as JSON, what the new system lacks after a restore from this backup."""
     db.execute("UPDATE snapshots SET missing = ? WHERE id = ?", (missing, snapshot_id))
 
 
 def set_changes(db: Db, snapshot_id: int, changes: Sequence[str]) -> None:
+    """Store what differs from the regular backup before this one."""
     db.execute("UPDATE snapshots SET changes = ? WHERE id = ?", (json.dumps(changes), snapshot_id))
 
 
 def set_lost(db: Db, snapshot_id: int, lost: Sequence[str], before: int) -> None:
-    """The snapshot `before` still has these essential files, so it is held."""
+    """Record the essential files that a backup lacks, and hold the backup `before`, which still has them."""
     db.execute("UPDATE snapshots SET lost = ? WHERE id = ?", (json.dumps(lost), snapshot_id))
     db.execute("UPDATE snapshots SET held = 1 WHERE id = ?", (before,))
 
 
 def set_tree(db: Db, snapshot_id: int, tree: int) -> None:
+    """Attach a content tree to a backup, in place of any tar.gz file of an earlier release."""
     db.execute(
         "UPDATE snapshots SET tree_id = ?, seal_context = NULL, sealed_archive = NULL WHERE id = ?",
         (tree, snapshot_id),
@@ -97,11 +108,15 @@ def set_tree(db: Db, snapshot_id: int, tree: int) -> None:
 
 
 def trees(db: Db) -> set[int]:
+    """Return the IDs of the content trees that configuration backups use."""
     return {row["tree_id"] for row in db.execute("SELECT tree_id FROM snapshots WHERE tree_id IS NOT NULL")}
 
 
 def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
-    """Its tree, or the sealed tar.gz file of an earlier release with its context. Raises `ContentDamaged`."""
+    """Return the ID of a backup's tree, or the sealed tar.gz file of an earlier release with its context.
+
+    Raises `ContentDamaged`.
+    """
     query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
     if (row := db.execute(query, (snapshot_id,)).fetchone()) is None:
         raise ContentDamaged(f"the saved settings {snapshot_id} were deleted")
@@ -110,11 +125,12 @@ def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
 
 
 def of_earlier_releases(db: Db) -> list[ConfigBackup]:
-    """Those with a tar.gz file instead of a tree."""
+    """Return the backups that have a tar.gz file instead of a tree."""
     return _select(db, "seal_context IS NOT NULL")
 
 
 def pin(db: Db, host_id: HostId, snapshot_id: int) -> None:
+    """Make this backup the host's only pinned one, which `prune` does not delete."""
     unpin(db, host_id)
     db.execute("UPDATE snapshots SET pinned = 1 WHERE id = ?", (snapshot_id,))
 
@@ -128,54 +144,69 @@ def find(db: Db, snapshot_id: int) -> ConfigBackup | None:
 
 
 def pinned(db: Db, host_id: HostId) -> ConfigBackup | None:
+    """Return the backup from which the host is being restored, or None."""
     return _newest(db, "host_id = ? AND pinned", host_id)
 
 
 def latest(db: Db, host_id: HostId) -> ConfigBackup | None:
-    """The newest one with files. That of a half-restored system counts only if there is no other."""
-    return min(history(db, host_id), key=lambda one: one.is_regular and one.facts.half_restored, default=None)
+    """Return the host's newest backup with files, or None.
+
+    A regular one of a half-restored system counts only if there is no other.
+    """
+    return min(
+        history(db, host_id),
+        key=lambda backup: backup.is_regular and backup.facts.half_restored,
+        default=None,
+    )
 
 
 def history(db: Db, host_id: HostId) -> list[ConfigBackup]:
-    """Those with files, newest first."""
+    """Return the host's backups that have files, newest first."""
     return _select(db, f"host_id = ? AND {_HAS_FILES}", host_id)
 
 
 def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, ConfigBackup]]:
-    """With the time at which each was saved, or last found unchanged on the host."""
+    """Return `history`, each backup with the time when it was saved or last found unchanged on the host."""
     kept, attempt = history(db, host_id), last_attempt(db, host_id)
-    compared = next(((one.taken_at, one.tree) for one in kept if one.is_regular), None)
+    compared = next(((backup.taken_at, backup.tree) for backup in kept if backup.is_regular), None)
 
-    def current_at(one: ConfigBackup) -> datetime:
+    def current_at(backup: ConfigBackup) -> datetime:
+        """Return the last time at which the backup is known to have matched the host."""
         # An operation's copy has the time and the files of its original.
-        if attempt and attempt.succeeded_at and (one.taken_at, one.tree) == compared:
-            return max(one.taken_at, attempt.succeeded_at)
-        return one.taken_at
+        if attempt and attempt.succeeded_at and (backup.taken_at, backup.tree) == compared:
+            return max(backup.taken_at, attempt.succeeded_at)
+        return backup.taken_at
 
-    return [(current_at(one), one) for one in kept]
+    return [(current_at(backup), backup) for backup in kept]
 
 
 def history_by_host(db: Db) -> dict[str, list[ConfigBackup]]:
-    """By the name of each host that has one."""
+    """Return the backups with files, newest first, by the name of each host that has one."""
     query = f"SELECT id, hostname FROM hosts WHERE id IN (SELECT host_id FROM snapshots WHERE {_HAS_FILES})"
     return {row["hostname"]: history(db, row["id"]) for row in db.execute(query).fetchall()}
 
 
 def last_attempt(db: Db, host_id: HostId) -> Record | None:
-    """At its last success, the host was as in its newest regular snapshot."""
+    """Return the record of the background job that backs up the host's configuration, or None.
+
+    At its last success, the host was as in its newest regular backup.
+    """
     row = db.execute("SELECT hostname FROM hosts WHERE id = ?", (host_id,)).fetchone()
     return records.find(db, (SAVING.name, row["hostname"])) if row is not None else None
 
 
 def taken_by(db: Db, operation_id: OperationId) -> ConfigBackup | None:
+    """Return the newest backup that belongs to this operation, or None."""
     return _newest(db, "operation_id = ?", operation_id)
 
 
 def _newest(db: Db, condition: str, value: int) -> ConfigBackup | None:
+    """Return the newest backup that meets the SQL condition, or None."""
     return next(iter(_select(db, condition, value)), None)
 
 
 def _select(db: Db, condition: str, *values: int) -> list[ConfigBackup]:
+    """Return the backups that meet the SQL condition, newest first."""
     rows = db.execute(
         f"""SELECT snapshots.id, operation_id, taken_at, facts, {_HAS_FILES} AS has_files, pinned, missing,
                    changes, tree_id, lost, held, damaged
@@ -183,10 +214,10 @@ def _select(db: Db, condition: str, *values: int) -> list[ConfigBackup]:
              WHERE {condition} ORDER BY snapshots.id DESC""",
         values,
     )
-    return [_snapshot(row) for row in rows]
+    return [_backup_from_row(row) for row in rows]
 
 
-def _snapshot(row: sqlite3.Row) -> ConfigBackup:
+def _backup_from_row(row: sqlite3.Row) -> ConfigBackup:
     return ConfigBackup(
         id=row["id"],
         operation_id=row["operation_id"],

@@ -1,7 +1,7 @@
 """Keeps content in compressed, encrypted chunks. Equal chunks are stored once.
 
-A *tree* is the set of chunks of one snapshot or archive. Its *root* names the chunks that list its files.
-A database has one `Writer` or `sweep` at a time, because a tree has no owner until it is finished.
+A *tree* is the set of chunks of one configuration backup or archive. Its *root* names the chunks that list
+its files. A database has one `Writer` or `sweep` at a time, because a tree has no owner until it is finished.
 """
 
 import secrets
@@ -30,11 +30,15 @@ BATCH_CHUNKS = 1000
 
 
 def key_id(seal: Seal) -> str:
+    """Return a text that identifies the sealing key without disclosing it."""
     return seal.token("content/key").reveal()
 
 
 def root(db: Db, tree: int, seal: Seal) -> list[bytes]:
-    """Raises `ContentDamaged` and `OtherSealingKey`."""
+    """Return the IDs of the chunks that list a tree's files.
+
+    Raises `ContentDamaged` and `OtherSealingKey`.
+    """
     row = db.execute("SELECT key_id, sealed_root FROM trees WHERE id = ?", (tree,)).fetchone()
     if row is None or row["sealed_root"] is None:
         raise ContentDamaged("the list of the saved files is missing")
@@ -52,9 +56,9 @@ def set_damaged(db: Db, tree: int, *, damaged: bool) -> None:
 
 
 class Reader:
-    """Blocks: use it in worker threads. It has its own connection, for as long as something refers to it.
+    """Reads and decrypts chunks. It blocks, so use it in worker threads.
 
-    All methods raise `StoreUnavailable`.
+    It has its own connection, for as long as something refers to it. All methods raise `StoreUnavailable`.
     """
 
     def __init__(self, path: Path, seal: Seal) -> None:
@@ -62,15 +66,18 @@ class Reader:
         self._db: Db | None = None
 
     def root(self, tree: int) -> list[bytes]:
-        """Raises `ContentDamaged` and `OtherSealingKey`."""
+        """Return the IDs of the chunks that list a tree's files.
+
+        Raises `ContentDamaged` and `OtherSealingKey`.
+        """
         return self._read(lambda db: root(db, tree, self._seal))
 
     def chunk(self, chunk_id: bytes) -> bytes:
-        """Raises `ContentDamaged`."""
+        """Return the decrypted, decompressed content of a chunk. Raises `ContentDamaged`."""
         return zlib.decompress(self._open(chunk_id))
 
     def has(self, chunk_id: bytes) -> bool:
-        """Whether it is there and intact."""
+        """Whether the chunk is stored and intact."""
         try:
             self._open(chunk_id)
         except ContentDamaged:
@@ -78,7 +85,10 @@ class Reader:
         return True
 
     def damaged_trees(self) -> set[int]:
-        """Reads all chunks. Trees of another sealing key do not count."""
+        """Return the trees with a missing or damaged part.
+
+        Reads all chunks. Trees of another sealing key do not count.
+        """
         query, own = "SELECT id FROM trees WHERE key_id = ?", key_id(self._seal)
         damaged, intact = set(), set()
         for (tree,) in self._rows(query, own):
@@ -94,7 +104,7 @@ class Reader:
         return damaged
 
     def unused_chunks(self) -> list[sqlite3.Row]:
-        """Some of them, with their sizes."""
+        """Return the ID and size of chunks that no tree has, a limited number per call."""
         return self._rows(
             """SELECT id, length(sealed) FROM chunks
                 WHERE id NOT IN (SELECT chunk_id FROM tree_chunks) LIMIT ?""",
@@ -102,6 +112,7 @@ class Reader:
         )
 
     def _open(self, chunk_id: bytes) -> bytes:
+        """Return a chunk decrypted, but still compressed. Raises `ContentDamaged`."""
         rows = self._rows("SELECT sealed FROM chunks WHERE id = ?", chunk_id)
         if not rows:
             raise ContentDamaged("a part of the saved files is missing")
@@ -111,9 +122,11 @@ class Reader:
             raise ContentDamaged("a part of the saved files is damaged") from exc
 
     def _rows(self, query: str, value: object) -> list[sqlite3.Row]:
+        """Return all rows of a query with one parameter."""
         return self._read(lambda db: db.execute(query, (value,)).fetchall())
 
     def _read(self, query: Callable[[Db], T]) -> T:
+        """Run `query` under the lock on the reader's connection, which is opened at its first use."""
         with self._lock:
             try:
                 if self._db is None:  # The mode keeps SQLite from creating a file that was deleted.
@@ -140,7 +153,9 @@ class Writer:
         self._batch_bytes = 0
 
     def put(self, content: bytes) -> bytes:
-        """Returns the ID of the chunk. A damaged copy is replaced, which also heals the older trees."""
+        """Add a chunk to the tree, and return its ID. A damaged copy is replaced, which also repairs the
+        older trees.
+        """
         trio.from_thread.check_cancelled()
         chunk_id = blake2b(content, digest_size=ID_BYTES, key=self._hash_key).digest()
         if chunk_id in self._batch or self._reader.has(chunk_id):
@@ -153,11 +168,13 @@ class Writer:
         return chunk_id
 
     def finish(self, root_ids: Sequence[bytes]) -> int:
-        """Returns the ID of the tree."""
+        """Write the remaining chunks and the root, and return the ID of the tree."""
         self._flush(self._seal.seal(b"".join(root_ids), f"trees/{self._tree}"))
         return self._tree
 
     def _flush(self, sealed_root: bytes | None) -> None:
+        """Commit the collected chunks and the tree's row. `sealed_root` is None until the last call."""
+
         def write(db: Db) -> None:
             db.execute(
                 """INSERT INTO trees (id, key_id, sealed_root) VALUES (?, ?, ?)
@@ -175,7 +192,7 @@ class Writer:
 
 
 async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection[int]]) -> None:
-    """Delete all other trees, and the chunks that no tree has."""
+    """Delete all trees except `owned_trees`, and then the chunks that no tree has."""
     trees = {row["id"] for row in store.read(lambda db: db.execute("SELECT id FROM trees").fetchall())}
     for tree in trees.difference(store.read(owned_trees)):
         await store.write(partial(_delete, "trees", [tree]))
@@ -192,8 +209,9 @@ async def sweep(store: Store, seal: Seal, owned_trees: Callable[[Db], Collection
 
 
 def _delete(table: str, ids: Sequence[object], db: Db) -> None:
-    db.executemany(f"DELETE FROM {table} WHERE id = ?", [(one,) for one in ids])
+    db.executemany(f"DELETE FROM {table} WHERE id = ?", [(row_id,) for row_id in ids])
 
 
 def _context(chunk_id: bytes) -> str:
+    """Return the context that binds an encrypted chunk to its ID."""
     return f"chunks/{chunk_id.hex()}"

@@ -15,7 +15,7 @@ from provd.store.rows import from_row
 class ProfileStep:
     title: str
     state: State
-    """Of the host, when provd takes the step."""
+    """The state of the host in which provd takes the step."""
     outcome: Outcome | None
     """`done` or `failed`. None: not taken yet."""
     detail: str
@@ -32,6 +32,7 @@ def plan(db: Db, operation_id: OperationId, steps: Iterable[tuple[str, State]]) 
 
 
 def finish(db: Db, operation_id: OperationId, title: str, outcome: Outcome, detail: str) -> None:
+    """Record the result of the operation's step with this title."""
     db.execute(
         "UPDATE profile_steps SET outcome = ?, detail = ? WHERE operation_id = ? AND title = ?",
         (outcome, detail, operation_id, title),
@@ -46,5 +47,6 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
 
 
 def of(db: Db, operation_id: OperationId) -> Sequence[ProfileStep]:
+    """Return the profile steps of an operation, in the order in which they were planned."""
     rows = db.execute("SELECT * FROM profile_steps WHERE operation_id = ? ORDER BY rowid", (operation_id,))
     return [from_row(row, ProfileStep) for row in rows]

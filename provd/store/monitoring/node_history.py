@@ -10,7 +10,7 @@ from provd.store.database import Db, timestamp
 from provd.store.rows import from_row
 
 MOST_KEPT = 200
-"""Spans of each node. A limit by age would let a wrong clock delete them all."""
+"""The number of spans to keep per node. A limit by age would let a wrong clock delete them all."""
 
 
 class Presence(StrEnum):
@@ -24,6 +24,8 @@ class Presence(StrEnum):
 
 @frozen
 class Span:
+    """A period in which a node had the same presence."""
+
     name: str
     since: datetime
     until: datetime
@@ -31,16 +33,18 @@ class Span:
 
 
 def after(db: Db, start: datetime) -> list[Span]:
+    """Return the spans of all nodes that end after `start`."""
     rows = db.execute("SELECT * FROM node_history WHERE until > ?", (timestamp(start),))
     return [from_row(row, Span) for row in rows]
 
 
 def put(db: Db, spans: Iterable[Span]) -> None:
-    for one in spans:
-        row = (one.name, timestamp(one.since), timestamp(one.until), one.presence)
+    """Add or replace spans, and delete the oldest ones of their nodes above `MOST_KEPT`."""
+    for span in spans:
+        row = (span.name, timestamp(span.since), timestamp(span.until), span.presence)
         db.execute("INSERT OR REPLACE INTO node_history VALUES (?, ?, ?, ?)", row)
         db.execute(
             """DELETE FROM node_history WHERE rowid IN
                    (SELECT rowid FROM node_history WHERE name = ? ORDER BY rowid DESC LIMIT -1 OFFSET ?)""",
-            (one.name, MOST_KEPT),
+            (span.name, MOST_KEPT),
         )

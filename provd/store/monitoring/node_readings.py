@@ -8,7 +8,7 @@ from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 def everyone(db: Db) -> Mapping[str, Reading]:
-    """By the name of the node, in lower case."""
+    """Return the last reading of each node, by its name in lower case."""
     rows = db.execute("SELECT * FROM node_readings ORDER BY name")
     return {row["name"]: from_plain_json(row["reading"], Reading) for row in rows}
 
@@ -17,5 +17,5 @@ def replace_all(db: Db, readings: Mapping[str, Reading]) -> None:
     db.execute("DELETE FROM node_readings")
     db.executemany(
         "INSERT INTO node_readings VALUES (?, ?)",
-        [(name, to_plain_json(one)) for name, one in readings.items()],
+        [(name, to_plain_json(reading)) for name, reading in readings.items()],
     )

@@ -12,20 +12,22 @@ from provd.store.json_columns import from_plain_json, to_plain_json
 
 @frozen(kw_only=True)
 class Progress:
+    """How far a notification target has got in the activity log."""
+
     target: str
     last_id: int
     """Everything up to this activity row was delivered or skipped."""
     topics: frozenset[str]
-    """Empty: an earlier release has not recorded them."""
+    """The target's topics. Empty: an earlier release has not recorded them."""
     delivered_at: datetime | None = None
     error: str = ""
-    """Of the last attempt. Empty: it succeeded."""
+    """The error of the last attempt. Empty: it succeeded."""
     is_behind: bool = True
-    """It is owed each problem that still exists."""
+    """Whether the target has yet to be told of each problem that still exists."""
 
 
 def progress(db: Db) -> dict[str, Progress]:
-    """By target."""
+    """Return the delivery progress of each notification target."""
     return {
         row["target"]: Progress(
             target=row["target"],
@@ -41,33 +43,41 @@ def progress(db: Db) -> dict[str, Progress]:
 
 def replace_progress(db: Db, targets: Collection[Progress]) -> None:
     db.execute("DELETE FROM notifications")
-    for one in targets:
-        at = timestamp(one.delivered_at) if one.delivered_at is not None else None
+    for target in targets:
+        at = timestamp(target.delivered_at) if target.delivered_at is not None else None
         db.execute(
             """INSERT INTO notifications (target, last_id, topics, delivered_at, error, is_behind)
                VALUES (?, ?, ?, ?, ?, ?)""",
-            (one.target, one.last_id, " ".join(sorted(one.topics)), at, one.error, one.is_behind),
+            (
+                target.target,
+                target.last_id,
+                " ".join(sorted(target.topics)),
+                at,
+                target.error,
+                target.is_behind,
+            ),
         )
 
 
 def alarms(db: Db) -> Mapping[str, Alarm]:
-    """By the ID of their concern."""
+    """Return the standing alarms, by the ID of their alert."""
     return {row["id"]: from_plain_json(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
 
 
 def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
     db.execute("DELETE FROM alarms")
     db.executemany(
-        "INSERT INTO alarms VALUES (?, ?)", [(key, to_plain_json(one)) for key, one in standing.items()]
+        "INSERT INTO alarms VALUES (?, ?)", [(key, to_plain_json(alarm)) for key, alarm in standing.items()]
     )
 
 
 def waiting(db: Db) -> Mapping[str, datetime]:
-    """Since when each concern has been waiting for the end of its grace."""
+    """Return since when each alert has been waiting for the end of its grace period."""
     return {row["id"]: moment(row["since"]) for row in db.execute("SELECT * FROM waiting_alarms")}
 
 
 def replace_waiting(db: Db, since: Mapping[str, datetime]) -> None:
+    """Replace the record of which alerts are in their grace period, and since when."""
     db.execute("DELETE FROM waiting_alarms")
     db.executemany(
         "INSERT INTO waiting_alarms VALUES (?, ?)", [(key, timestamp(at)) for key, at in since.items()]

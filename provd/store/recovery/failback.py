@@ -11,12 +11,16 @@ from provd.store.json_columns import from_json, to_ascii_json
 
 
 def of(db: Db, host_id: HostId) -> dict[int, RescuedGuest]:
+    """Return the guests rescued from the host, by ID."""
     rows = db.execute("SELECT * FROM rescued_guests WHERE host_id = ? ORDER BY vmid", (host_id,))
     return {row["vmid"]: from_json(row["record"], RescuedGuest) for row in rows}
 
 
 def by_host(db: Db, vmid: int) -> dict[HostId, RescuedGuest]:
-    """A guest has several records if its target has died too."""
+    """Return a guest's rescue records, by the host that it was rescued from.
+
+    It has several if its target has died too.
+    """
     rows = db.execute("SELECT * FROM rescued_guests WHERE vmid = ?", (vmid,))
     return {HostId(row["host_id"]): from_json(row["record"], RescuedGuest) for row in rows}
 
@@ -31,18 +35,19 @@ def forget(db: Db, host_id: HostId, vmid: int) -> None:
 
 
 def release(db: Db, host_id: HostId, guest: RescuedGuest) -> None:
-    """The guest no longer has to return. Its volumes stay protected."""
+    """Record that a rescued guest does not have to return. Its old volumes stay protected, as spares."""
     put_spares(db, host_id, guest.spares(guest.volumes))
     forget(db, host_id, guest.vmid)
 
 
 def spares(db: Db, host_id: HostId) -> list[Spare]:
+    """Return the host's old volumes that their guests do not use, sorted by name."""
     rows = db.execute("SELECT record FROM spare_volumes WHERE host_id = ? ORDER BY name", (host_id,))
     return [from_json(row["record"], Spare) for row in rows]
 
 
 def put_spares(db: Db, host_id: HostId, found: Iterable[Spare]) -> None:
-    rows = [(host_id, one.volume.name, to_ascii_json(one)) for one in found]
+    rows = [(host_id, spare.volume.name, to_ascii_json(spare)) for spare in found]
     db.executemany("INSERT OR REPLACE INTO spare_volumes VALUES (?, ?, ?)", rows)
 
 
@@ -51,9 +56,10 @@ def forget_spare(db: Db, host_id: HostId, name: str) -> None:
 
 
 def forget_volume(db: Db, host_id: HostId, name: str) -> None:
+    """Remove an old volume from the host's spares and from the records of its rescued guests."""
     forget_spare(db, host_id, name)
     for guest in of(db, host_id).values():
-        if (rest := tuple(one for one in guest.volumes if one.name != name)) != guest.volumes:
+        if (rest := tuple(volume for volume in guest.volumes if volume.name != name)) != guest.volumes:
             put(db, host_id, evolve(guest, volumes=rest))
 
 
@@ -68,13 +74,13 @@ def put_volume(db: Db, host_id: HostId, volume: OldVolume) -> None:
 
 
 def old_volumes(db: Db, host_id: HostId) -> list[Spare]:
-    """The spare ones, and those of the guests that have not returned."""
-    waiting = (one for guest in of(db, host_id).values() for one in guest.spares(guest.volumes))
+    """Return the host's spare volumes, and the old volumes of its guests that have not returned."""
+    waiting = (spare for guest in of(db, host_id).values() for spare in guest.spares(guest.volumes))
     return [*spares(db, host_id), *waiting]
 
 
 def hosts(db: Db) -> dict[HostId, str]:
-    """The names of those that have rescued guests or spare volumes."""
+    """Return the names of the hosts that have rescued guests or spare volumes, by ID."""
     rows = db.execute(
         """SELECT id, hostname FROM hosts
             WHERE id IN (SELECT host_id FROM rescued_guests UNION SELECT host_id FROM spare_volumes)"""
@@ -83,9 +89,9 @@ def hosts(db: Db) -> dict[HostId, str]:
 
 
 def kept(db: Db) -> frozenset[tuple[str, int, OldVolume]]:
-    """All old volumes, each with the name of its host and its guest."""
-    each = ((name, one) for host_id, name in hosts(db).items() for one in old_volumes(db, host_id))
-    return frozenset((name, one.guest.vmid, one.volume) for name, one in each)
+    """Return all old volumes, each with the name of its host and the ID of its guest."""
+    named = ((name, spare) for host_id, name in hosts(db).items() for spare in old_volumes(db, host_id))
+    return frozenset((name, spare.guest.vmid, spare.volume) for name, spare in named)
 
 
 def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:
@@ -93,5 +99,6 @@ def put_orders(db: Db, operation_id: OperationId, orders: ReturnOrders) -> None:
 
 
 def orders(db: Db, operation_id: OperationId) -> ReturnOrders:
+    """Return what the operator has ordered for this failback operation, which must have orders."""
     row = db.execute("SELECT orders FROM return_orders WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["orders"], ReturnOrders)

@@ -14,6 +14,8 @@ from provd.store.json_columns import from_plain_json, to_plain_json
 
 @frozen(kw_only=True)
 class ForecastRecord:
+    """What provd keeps from one round of forecasts to the next."""
+
     marks: tuple[Mark, ...] = ()
     known: Known | None = None
     """None: there was no result yet."""
@@ -24,19 +26,20 @@ class ForecastRecord:
 
 
 def everyone(db: Db) -> dict[str, NodeForecast]:
-    """By the name of the node, in lower case."""
-    found = (_parse(row["result"]) for row in db.execute("SELECT result FROM forecasts"))
-    return {one.node.lower(): one for one in found}
+    """Return the last forecast of each node, by its name in lower case."""
+    forecasts = (_parse(row["result"]) for row in db.execute("SELECT result FROM forecasts"))
+    return {forecast.node.lower(): forecast for forecast in forecasts}
 
 
 def replace_all(db: Db, results: Iterable[NodeForecast]) -> None:
-    """A node that is no host is left out."""
+    """Replace all stored forecasts. A node that is no host is left out."""
     db.execute("DELETE FROM forecasts")
-    rows = [(to_plain_json(one), one.node.lower()) for one in results]
+    rows = [(to_plain_json(result), result.node.lower()) for result in results]
     db.executemany("INSERT INTO forecasts SELECT id, ? FROM hosts WHERE hostname = ?", rows)
 
 
 def record(db: Db) -> ForecastRecord:
+    """Return what was kept from the last round of forecasts, or an empty record."""
     row = db.execute("SELECT record FROM forecast_record").fetchone()
     return from_plain_json(row["record"], ForecastRecord) if row is not None else ForecastRecord()
 
@@ -46,11 +49,12 @@ def put_record(db: Db, new: ForecastRecord) -> None:
 
 
 def forget(db: Db) -> None:
+    """Delete all forecasts, and the record kept between their rounds."""
     db.execute("DELETE FROM forecasts")
     db.execute("DELETE FROM forecast_record")
 
 
 @lru_cache(maxsize=32)
 def _parse(text: str) -> NodeForecast:
-    """Pages read the results again after each commit."""
+    """Parse a stored forecast. It is cached, because pages read the results again after each commit."""
     return from_plain_json(text, NodeForecast)

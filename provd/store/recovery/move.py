@@ -1,4 +1,4 @@
-"""Which nodes wait for their new disk or machine. It follows from their leftovers and steps."""
+"""Which nodes wait for their new disk or machine. It follows from their steps, finished and unfinished."""
 
 from provd.domain.activity import Event
 from provd.domain.hosts import HostId
@@ -7,10 +7,14 @@ from provd.store import activity, operations, steps, unfinished_steps
 from provd.store.database import Db
 
 SWITCH_OFF, WAITS = "switch_off", "move"
-"""The names of steps. The join of the new system also resolves the leftover `WAITS`."""
+"""The names of steps. The join of the new system also resolves the unfinished step `WAITS`."""
 
 
 def of(db: Db, host_id: HostId) -> Move | None:
+    """Return the host's prepared move to a new disk or machine.
+
+    None if it waits for none, or the operation that prepares it has not ended.
+    """
     if WAITS not in unfinished_steps.steps(db, host_id):
         return None
     prepared_by = steps.last_planned(db, host_id, SWITCH_OFF)

@@ -7,7 +7,8 @@ from provd.store.database import Db
 from provd.store.json_columns import from_json, to_json
 
 LOCKED_OUT = "remove_dead"
-"""The leftover of a node that the cluster still lists, although its old system lacks the corosync key."""
+"""The unfinished step of a node that the cluster still lists, although its old system lacks the corosync key.
+"""
 
 
 def put(db: Db, operation_id: OperationId, replacement: Replacement) -> None:
@@ -16,17 +17,21 @@ def put(db: Db, operation_id: OperationId, replacement: Replacement) -> None:
 
 
 def set_former(db: Db, operation_id: OperationId, former: FormerHost) -> None:
+    """Store what the host was before the replacement changed it."""
     db.execute("UPDATE replacements SET former = ? WHERE operation_id = ?", (to_json(former), operation_id))
 
 
 def former(db: Db, operation_id: OperationId) -> FormerHost | None:
-    """None: the operation has not changed its host, or an earlier release has."""
+    """Return what the host was before the replacement changed it.
+
+    None: the operation has not changed its host, or an earlier release has.
+    """
     row = db.execute("SELECT former FROM replacements WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_json(row["former"], FormerHost) if row and row["former"] else None
 
 
 def of_host(db: Db, host_id: HostId) -> list[Replacement]:
-    """Newest first."""
+    """Return all replacements of the host, newest first."""
     rows = db.execute(
         """SELECT replacement FROM replacements JOIN operations ON id = operation_id
             WHERE host_id = ? ORDER BY id DESC""",
@@ -36,7 +41,7 @@ def of_host(db: Db, host_id: HostId) -> list[Replacement]:
 
 
 def current(db: Db, host_id: HostId) -> Replacement | None:
-    """The last one, unless the host has left its cluster for a rebuild since."""
+    """Return the host's last replacement, or None if it has left its cluster for a rebuild since."""
     row = db.execute(
         """SELECT replacement FROM operations
              LEFT JOIN replacements ON id = replacements.operation_id

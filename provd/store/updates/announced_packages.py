@@ -11,6 +11,7 @@ def everything(db: Db) -> frozenset[str]:
 
 
 def last_time(db: Db) -> datetime | None:
+    """Return when provd last announced a new package, or None."""
     row = db.execute("SELECT at FROM announced_packages ORDER BY id DESC LIMIT 1").fetchone()
     return moment(row["at"]) if row is not None else None
 
@@ -18,5 +19,5 @@ def last_time(db: Db) -> datetime | None:
 def add(db: Db, packages: Iterable[str], at: datetime) -> None:
     db.executemany(
         "INSERT OR IGNORE INTO announced_packages (package, at) VALUES (?, ?)",
-        [(one, timestamp(at)) for one in packages],
+        [(package, timestamp(at)) for package in packages],
     )

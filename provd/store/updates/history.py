@@ -39,67 +39,82 @@ class _Outline:
     row: sqlite3.Row
     ids: list[OperationId] = Factory(list)
     nodes: Mapping[str, str] = Factory(dict)
-    """Those of a rollout, each with the reason why it was taken out, if it was."""
+    """The nodes of a rollout, each with the reason why it was taken out, if it was."""
 
     def includes(self, operation: sqlite3.Row) -> bool:
-        """For an operation that has started after this rollout."""
+        """Whether an operation that has started after this rollout belongs to it."""
         last = self.row["last_operation"]
         is_meant = operation["kind"] == self.row["kind"] and operation["hostname"] in self.nodes
         return is_meant and (last is None or operation["id"] <= last)
 
     @property
     def position(self) -> tuple[float, str, int]:
-        """The clock can be wrong, so it only orders the runs between two operations."""
+        """The key that sorts runs from old to new, by the IDs of operations.
+
+        The clock can be wrong, so it only orders the runs between two operations.
+        """
         number = min(self.ids) if self.ids else self.row["after_operation"] + 0.5
         return number, self.row["started_at"], self.row["id"]
 
 
 def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> History:
-    """With `package`, only the attempts that have changed a package with that text in its name."""
+    """Return a page of update and reboot runs, newest first.
+
+    With `package`, it has only the attempts that have changed a package with that text in its name.
+    """
     wanted = update_results.changing(db, package) if package.strip() else None
-    found = [one for one in _outlines(db) if wanted is None or not wanted.isdisjoint(one.ids)]
-    runs, has_more = _runs(db, found[offset : offset + limit]), len(found) > offset + limit
+    outlines = [outline for outline in _outlines(db) if wanted is None or not wanted.isdisjoint(outline.ids)]
+    runs, has_more = _runs(db, outlines[offset : offset + limit]), len(outlines) > offset + limit
     if wanted is None:
         return History(runs=runs, has_more=has_more)
     runs = tuple(
-        evolve(run, attempts=tuple(one for one in run.attempts if one.operation.id in wanted)) for run in runs
+        evolve(run, attempts=tuple(attempt for attempt in run.attempts if attempt.operation.id in wanted))
+        for run in runs
     )
     return History(runs=runs, has_more=has_more, unsearched=update_results.count_unsearched(db))
 
 
 def rollout_ended_at(db: Db, at: datetime) -> UpdateRun | None:
-    rollouts = (one for one in _outlines(db) if one.row["type"] == "rollout")
-    return next(iter(_runs(db, [one for one in rollouts if one.row["ended_at"] == timestamp(at)])), None)
+    """Return the update or reboot rollout that ended at exactly this time, or None."""
+    rollouts = (outline for outline in _outlines(db) if outline.row["type"] == "rollout")
+    return next(
+        iter(_runs(db, [outline for outline in rollouts if outline.row["ended_at"] == timestamp(at)])), None
+    )
 
 
 def _outlines(db: Db) -> list[_Outline]:
-    """The newest first."""
+    """Return an outline of each rollout, unused window and single operation, newest first."""
     rollouts = [_Outline(row, nodes=json.loads(row["nodes"])) for row in db.execute(_ROLLOUTS)]
-    found = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
-    starts = [one.row["after_operation"] for one in rollouts]
+    outlines = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
+    starts = [rollout.row["after_operation"] for rollout in rollouts]
     for row in db.execute(_OPERATIONS):
         last = rollouts[count - 1] if (count := bisect_left(starts, row["id"])) else None
         if last and last.includes(row):
             last.ids.append(row["id"])
         else:
-            found.append(_Outline(row, [row["id"]]))
-    return sorted(found, key=lambda one: one.position, reverse=True)
+            outlines.append(_Outline(row, [row["id"]]))
+    return sorted(outlines, key=lambda outline: outline.position, reverse=True)
 
 
 def _runs(db: Db, outlines: Sequence[_Outline]) -> tuple[UpdateRun, ...]:
-    ids = [number for one in outlines for number in one.ids]
+    """Build the full run for each outline, with its operations and their results."""
+    ids = [number for outline in outlines for number in outline.ids]
     results = update_results.of_each(db, ids)
-    attempts = {one.id: Attempt(one, results[one.id]) for one in operations.several(db, ids)}
+    attempts = {
+        operation.id: Attempt(operation, results[operation.id]) for operation in operations.several(db, ids)
+    }
 
     def run(outline: _Outline, own: Sequence[Attempt]) -> UpdateRun:
+        """Build the run of a rollout, a single operation or a window, whichever the outline is."""
         if outline.row["type"] == "rollout":
             return _rollout(outline.row, own, outline.nodes)
         return _single(own[0]) if own else _window(outline.row)
 
-    return tuple(run(one, [attempts[number] for number in sorted(one.ids)]) for one in outlines)
+    return tuple(run(outline, [attempts[number] for number in sorted(outline.ids)]) for outline in outlines)
 
 
 def _window(row: sqlite3.Row) -> UpdateRun:
+    """Build the run for a scheduled window that was skipped, or in which all was up to date."""
     return UpdateRun(
         key=f"window-{row['id']}",
         state=RunState.SKIPPED if row["result"] == RunResult.NOT_STARTED else RunState.UP_TO_DATE,
@@ -112,32 +127,36 @@ def _window(row: sqlite3.Row) -> UpdateRun:
 
 
 def _single(attempt: Attempt) -> UpdateRun:
-    one = attempt.operation
+    """Build the run for an operation that is not part of a rollout."""
+    operation = attempt.operation
     return UpdateRun(
-        key=f"operation-{one.id}",
-        kind=one.kind,
-        state=RunState(one.outcome or (RunState.PAUSED if one.paused else RunState.RUNNING)),
-        started_by=one.started_by,
-        started_at=one.started_at,
-        ended_at=one.finished_at,
-        reason=(one.paused or one.reason.cause).rstrip("."),
+        key=f"operation-{operation.id}",
+        kind=operation.kind,
+        state=RunState(operation.outcome or (RunState.PAUSED if operation.paused else RunState.RUNNING)),
+        started_by=operation.started_by,
+        started_at=operation.started_at,
+        ended_at=operation.finished_at,
+        reason=(operation.paused or operation.reason.cause).rstrip("."),
         attempts=(attempt,),
     )
 
 
 def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, str]) -> UpdateRun:
-    last = {one.operation.hostname: one.operation for one in attempts}.values()
-    reached = {one.hostname for one in last}
+    """Build the run for a rollout. Its state and reason follow from its row and each node's last attempt."""
+    last = {attempt.operation.hostname: attempt.operation for attempt in attempts}.values()
+    reached = {operation.hostname for operation in last}
     waiting = tuple(name for name in nodes if name not in reached)
     ended_at, reason = optional_moment(row["ended_at"]), ""
-    if ended_at is None or any(one.active for one in last):
+    if ended_at is None or any(operation.active for operation in last):
         state, reason, ended_at = RunState.PAUSED if row["paused"] else RunState.RUNNING, row["paused"], None
     elif row["result"]:
         state, reason = RunState(row["result"]), row["message"]
-    elif broken := [one for one in last if one.outcome is not Outcome.DONE]:
-        has_failed = any(one.outcome is Outcome.FAILED for one in broken)
+    elif broken := [operation for operation in last if operation.outcome is not Outcome.DONE]:
+        has_failed = any(operation.outcome is Outcome.FAILED for operation in broken)
         state = RunState.FAILED if has_failed else RunState.CANCELLED
-        reason = "; ".join(f"{one.hostname}: {one.reason.cause.rstrip('.')}" for one in broken)
+        reason = "; ".join(
+            f"{operation.hostname}: {operation.reason.cause.rstrip('.')}" for operation in broken
+        )
     elif waiting or not attempts:
         late = ", ".join(name for name in waiting if not nodes[name]) if waiting else "the first node"
         state, reason = RunState.UNFINISHED, late and f"it ended before {late}"

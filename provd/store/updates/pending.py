@@ -1,4 +1,4 @@
-"""The pending updates of members, and how far each update has come."""
+"""The pending updates of nodes, and how far each update has come."""
 
 import json
 from datetime import timedelta
@@ -15,6 +15,8 @@ INSTALL_STEP = "install_updates"
 
 @frozen(kw_only=True)
 class Progress:
+    """The options of an update or reboot operation, and how far it has come."""
+
     is_scheduled: bool = False
     may_restart: bool = False
     shut_down_guests: bool = False
@@ -22,19 +24,19 @@ class Progress:
     logged_lines: int = 0
     """How many lines of apt's output are in the operation's log."""
     before_apt: Running | None = None
-    """None: provd has not started apt."""
+    """What ran on the node before apt. None: provd has not started apt."""
     before_restart: Running | None = None
-    """None: provd has not requested a restart."""
+    """What ran on the node before the reboot. None: provd has not requested one."""
     next_kernel: str = ""
-    """The one that the restart is to start."""
+    """The kernel that the reboot is to start."""
     old_kernel: str = ""
-    """The one to which the member returns if that fails. Empty: it tries no new kernel."""
+    """The kernel to which the node returns if that fails. Empty: it tries no new kernel."""
     reset_helps: bool = False
-    """A reset starts the old kernel."""
+    """Whether a reset starts the old kernel."""
 
 
 def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
-    """None also if the host was installed since."""
+    """Return the host's last report of pending updates. None if it has none, or was installed since."""
     row = db.execute(
         """SELECT * FROM pending_updates WHERE host_id = ?1 AND NOT EXISTS
                   (SELECT * FROM operations WHERE host_id = ?1 AND answered_at > asked_at)""",
@@ -42,19 +44,22 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     ).fetchone()
     if row is None:
         return None
-    found, seconds = json.loads(row["report"]), row["hindered_seconds"]
-    if not isinstance(found, str):
-        found["previous_kernel"] = row["previous_kernel"]
+    document, seconds = json.loads(row["report"]), row["hindered_seconds"]
+    if not isinstance(document, str):
+        document["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
         at=moment(row["asked_at"]),
-        updates=found if isinstance(found, str) else PLAIN.structure(found, Updates),
+        updates=document if isinstance(document, str) else PLAIN.structure(document, Updates),
         hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )
 
 
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
-    """No-op if the host was removed meanwhile."""
-    found = report.updates if isinstance(report.updates, str) else PLAIN.unstructure(report.updates)
+    """Store the host's report of pending updates, and remember its previous kernel if that has changed.
+
+    Does nothing if the host was removed meanwhile.
+    """
+    document = report.updates if isinstance(report.updates, str) else PLAIN.unstructure(report.updates)
     hindered = report.hindered_after(report_of(db, host_id))
     db.execute(
         """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)
@@ -63,7 +68,7 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
                   hindered_seconds = excluded.hindered_seconds""",
         (
             timestamp(report.at),
-            json.dumps(found),
+            json.dumps(document),
             hindered.total_seconds() if hindered is not None else None,
             host_id,
         ),
@@ -77,7 +82,7 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
 
 
 def outdated(db: Db) -> frozenset[str]:
-    """The hosts that had pending updates when they were asked last."""
+    """Return the names of the hosts that had pending updates when they were asked last."""
     rows = db.execute(
         """SELECT hostname FROM pending_updates JOIN hosts ON id = host_id
             WHERE json_array_length(report, '$.packages')"""
@@ -86,7 +91,7 @@ def outdated(db: Db) -> frozenset[str]:
 
 
 def failed_kernels(db: Db) -> dict[str, str]:
-    """Each with a node on which its last trial failed, and that does not run it by now."""
+    """Return each kernel with a node on which its last trial failed, and that does not run it by now."""
     rows = db.execute(
         """SELECT next_kernel, hostname, steps.outcome = 'failed'
                   AND json_extract(report, '$.kernel') IS NOT next_kernel AS has_failed
@@ -110,6 +115,7 @@ def begin(
     is_scheduled: bool = False,
     unpin_kernel: bool = False,
 ) -> None:
+    """Store the options with which an update or reboot operation starts."""
     db.execute(
         "INSERT INTO updates (operation_id, may_restart, shut_down_guests, is_scheduled, unpin_kernel)"
         " VALUES (?, ?, ?, ?, ?)",
@@ -118,6 +124,7 @@ def begin(
 
 
 def progress(db: Db, operation_id: OperationId) -> Progress:
+    """Return the options and progress of an operation, or the defaults if none are stored."""
     row = db.execute("SELECT * FROM updates WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
         return Progress()
@@ -136,16 +143,21 @@ def progress(db: Db, operation_id: OperationId) -> Progress:
 
 
 def _running(text: str | None) -> Running | None:
+    """Parse the JSON of what ran on a node, or return None for an empty column."""
     return from_plain_json(text, Running) if text else None
 
 
 def set_logged(db: Db, operation_id: OperationId, lines: int) -> None:
+    """Record how many lines of apt's output are in the operation's log."""
     db.execute("INSERT OR IGNORE INTO updates (operation_id, may_restart) VALUES (?, 0)", (operation_id,))
     db.execute("UPDATE updates SET logged_lines = ? WHERE operation_id = ?", (lines, operation_id))
 
 
 def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> None:
-    """The first one stays, so that a member never restarts twice."""
+    """Record what runs on the node before its reboot.
+
+    The first record stays, so that a node never reboots twice.
+    """
     db.execute(
         "UPDATE updates SET before_restart = coalesce(before_restart, ?) WHERE operation_id = ?",
         (to_plain_json(running), operation_id),
@@ -153,10 +165,12 @@ def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> N
 
 
 def withdraw_restart(db: Db, operation_id: OperationId) -> None:
+    """Forget that the operation has requested a reboot."""
     db.execute("UPDATE updates SET before_restart = NULL WHERE operation_id = ?", (operation_id,))
 
 
 def set_before_apt(db: Db, operation_id: OperationId, running: Running) -> None:
+    """Record what runs on the node before apt starts."""
     text = to_plain_json(running)
     db.execute("UPDATE updates SET before_apt = ? WHERE operation_id = ?", (text, operation_id))
 
@@ -166,6 +180,7 @@ def set_next_kernel(db: Db, operation_id: OperationId, kernel: str) -> None:
 
 
 def set_trial(db: Db, operation_id: OperationId, old_kernel: str, *, reset_helps: bool) -> None:
+    """Record the kernel to fall back to if the new one fails, and whether a reset starts it."""
     db.execute(
         "UPDATE updates SET old_kernel = ?, reset_helps = ? WHERE operation_id = ?",
         (old_kernel, reset_helps, operation_id),

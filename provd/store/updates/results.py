@@ -1,4 +1,4 @@
-"""The result of each update and restart."""
+"""The result of each update and reboot."""
 
 import json
 from collections.abc import Collection
@@ -11,7 +11,10 @@ from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observations | None = None) -> None:
-    """Without `looks`, the result is final."""
+    """Store an operation's result, with the observations needed to complete it.
+
+    Without `looks`, the result is final.
+    """
     db.execute(
         "INSERT OR REPLACE INTO update_results (operation_id, result, looks) VALUES (?, ?, ?)",
         (operation_id, to_plain_json(result), to_plain_json(looks) if looks else None),
@@ -19,26 +22,29 @@ def put(db: Db, operation_id: OperationId, result: UpdateResult, looks: Observat
 
 
 def of(db: Db, operation_id: OperationId) -> UpdateResult:
+    """Return the result of an operation, or an empty one if none is stored."""
     return of_each(db, [operation_id])[operation_id]
 
 
 def of_each(db: Db, ids: Collection[OperationId]) -> dict[OperationId, UpdateResult]:
+    """Return the result of each operation, and an empty one where none is stored."""
     rows = db.execute(
         """SELECT operation_id, result FROM update_results
             WHERE operation_id IN (SELECT value FROM json_each(?))""",
         (json.dumps(list(ids)),),
     )
-    found = {row["operation_id"]: from_plain_json(row["result"], UpdateResult) for row in rows}
-    return dict.fromkeys(ids, UpdateResult()) | found
+    stored = {row["operation_id"]: from_plain_json(row["result"], UpdateResult) for row in rows}
+    return dict.fromkeys(ids, UpdateResult()) | stored
 
 
 def observations_of(db: Db, operation_id: OperationId) -> Observations | None:
+    """Return the observations stored with an operation's result, or None if it is final or missing."""
     row = db.execute("SELECT looks FROM update_results WHERE operation_id = ?", (operation_id,)).fetchone()
     return from_plain_json(row["looks"], Observations) if row and row["looks"] else None
 
 
 def left_open(db: Db, host_id: HostId) -> list[OperationId]:
-    """The ended operations whose result is not final, unless the host was installed since."""
+    """Return the host's ended operations whose result is not final, unless it was installed since."""
     rows = db.execute(
         """SELECT id FROM update_results CROSS JOIN operations AS one ON id = operation_id
             WHERE looks IS NOT NULL AND host_id = ?1 AND outcome IS NOT NULL AND NOT EXISTS
@@ -49,7 +55,7 @@ def left_open(db: Db, host_id: HostId) -> list[OperationId]:
 
 
 def changing(db: Db, package: str) -> set[OperationId]:
-    """The operations that have changed a package with this text in its name."""
+    """Return the operations that have changed a package with this text in its name."""
     rows = db.execute(
         """SELECT operation_id FROM update_results WHERE instr(result, ?1) AND EXISTS
                   (SELECT * FROM json_each(result, '$.packages')
@@ -60,7 +66,7 @@ def changing(db: Db, package: str) -> set[OperationId]:
 
 
 def count_unsearched(db: Db) -> int:
-    """The ended updates that may have changed more packages than their result has."""
+    """Count the ended updates that may have changed more packages than their result lists."""
     [count] = db.execute(
         """SELECT count(*) FROM operations LEFT JOIN update_results ON operation_id = id
             WHERE kind = 'update' AND outcome IS NOT NULL

@@ -1,4 +1,4 @@
-"""Renewals of the cluster: their hosts in order, each with its last rebuild since the renewal started."""
+"""Rollouts in the cluster: their hosts in order, each with its last operation since the rollout started."""
 
 import json
 from collections.abc import Mapping, Sequence
@@ -37,9 +37,12 @@ def start(
     troubles: frozenset[str] = frozenset(),
     offline: Sequence[str] = (),
 ) -> None:
-    """Raises `Conflict` if there is an active one. `offline` names the nodes that therefore get no turn."""
+    """Store a new rollout for these hosts, in this order, with a baseline of each.
+
+    Raises `Conflict` if one is active. `offline` names the nodes that are left out because they are offline.
+    """
     require_none(db)
-    nodes = {hosts.get(db, one).hostname: "" for one in host_ids} | dict.fromkeys(offline, "offline")
+    nodes = {hosts.get(db, host_id).hostname: "" for host_id in host_ids} | dict.fromkeys(offline, "offline")
     cursor = db.execute(
         "INSERT INTO renewals"
         " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
@@ -73,12 +76,13 @@ def start(
 
 
 def require_none(db: Db) -> None:
-    """Raises `Conflict` if there is an active one."""
+    """Raise `Conflict` if a rollout is active."""
     if (former := latest(db)) is not None and former.active:
         raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
 
 
 def latest(db: Db) -> Rollout | None:
+    """Return the newest rollout, active or not, or None."""
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
     if row is None:
         return None
@@ -101,6 +105,7 @@ def latest(db: Db) -> Rollout | None:
 
 
 def _turns(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
+    """Return the hosts of a rollout in order, each with its last attempt and that attempt's failed steps."""
     rows = db.execute(
         """WITH attempts AS (
                SELECT id, host_id FROM operations
@@ -133,13 +138,18 @@ def _turns(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
 
 
 def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[str, ...]:
-    """Without those that were repaired or dismissed since."""
-    owed = unfinished_steps.steps(db, host_id)
-    return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in owed)
+    """Return the titles of the operation's steps that did not succeed and are still unfinished.
+
+    Those that were repaired or dismissed since are left out.
+    """
+    unfinished = unfinished_steps.steps(db, host_id)
+    return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in unfinished)
 
 
 def unverified(db: Db, host_id: HostId) -> list[pending.Progress]:
-    """The last attempts of the active rollout that were cancelled before they had verified the host."""
+    """Return the progress of the active rollout's last attempts that were cancelled before they had verified
+    the host.
+    """
     rows = db.execute(
         """SELECT id, outcome = 'cancelled' AND NOT EXISTS (
                       SELECT * FROM steps WHERE operation_id = id
@@ -155,6 +165,7 @@ def unverified(db: Db, host_id: HostId) -> list[pending.Progress]:
 
 
 def pause(db: Db, why: Pause | str) -> None:
+    """Pause the active rollout for this reason. An empty reason ends the pause."""
     why = Pause(why) if isinstance(why, str) else why
     db.execute(
         "UPDATE renewals SET paused = ?, paused_for_operation = ?, paused_for_troubles = ?"
@@ -164,32 +175,33 @@ def pause(db: Db, why: Pause | str) -> None:
 
 
 def resume(db: Db) -> None:
-    """Failed and cancelled rebuilds no longer count, so their hosts wait again.
+    """End the pause of the rollout. Failed and cancelled attempts stop counting, so their hosts wait again.
 
     Failed steps and troubles are accepted only if this pause has named them to the operator.
     """
-    renewal = latest(db)
-    if renewal is None:
+    rollout = latest(db)
+    if rollout is None:
         return
     row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
-    accepted = renewal.accepted_troubles.union(set_from_json(row["paused_for_troubles"]) or ())
+    accepted = rollout.accepted_troubles.union(set_from_json(row["paused_for_troubles"]) or ())
     db.execute("UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (set_to_json(accepted), row["id"]))
-    for turn in renewal.turns:
-        if turn.operation is not None and turn.operation.id == row["paused_for_operation"]:
+    for node in rollout.turns:
+        if node.operation is not None and node.operation.id == row["paused_for_operation"]:
             db.execute(
                 "UPDATE renewal_hosts SET accepted_operation = ? WHERE host_id = ?",
-                (turn.operation.id, turn.host_id),
+                (node.operation.id, node.host_id),
             )
-        if turn.operation is not None and not turn.done and not turn.running:
+        if node.operation is not None and not node.done and not node.running:
             db.execute(
                 "UPDATE renewal_hosts SET since_operation = ? WHERE host_id = ? AND renewal_id ="
                 " (SELECT max(id) FROM renewals)",
-                (turn.operation.id, turn.host_id),
+                (node.operation.id, node.host_id),
             )
     pause(db, "")
 
 
 def leave_out(db: Db, host_id: HostId) -> None:
+    """Remove a host from the active rollout, and mark it as left out for the history."""
     db.execute(
         "UPDATE renewals SET nodes = json_patch(nodes, json_object(?, 'left out')) WHERE ended_at IS NULL",
         (hosts.get(db, host_id).hostname,),
@@ -201,6 +213,7 @@ def leave_out(db: Db, host_id: HostId) -> None:
 
 
 def end(db: Db, at: datetime) -> None:
+    """End the active rollout, if there is one."""
     db.execute(
         "UPDATE renewals SET ended_at = ?, paused = '',"
         " last_operation = (SELECT coalesce(max(id), 0) FROM operations) WHERE ended_at IS NULL",

@@ -28,7 +28,7 @@ def get(db: Db) -> Schedule | None:
 
 
 def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
-    """`skipped` names a window that is not to be used."""
+    """Replace the schedule. `skipped` names a window that is not to be used."""
     db.execute(
         "INSERT OR REPLACE INTO update_schedule VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
@@ -45,6 +45,7 @@ def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
 
 
 def set_zone(db: Db, name: str) -> None:
+    """Set the schedule's time zone, unless it has one."""
     db.execute("UPDATE update_schedule SET timezone = ? WHERE timezone IS NULL", (name,))
 
 
@@ -53,12 +54,15 @@ def remove(db: Db) -> None:
 
 
 def used(db: Db) -> frozenset[str]:
-    """The names of the windows in which nothing starts any more."""
+    """Return the names of the windows in which nothing starts any more: those with a run, and the skipped
+    one.
+    """
     rows = db.execute("SELECT opening FROM scheduled_runs UNION ALL SELECT skipped FROM update_schedule")
     return frozenset(row["opening"] for row in rows)
 
 
 def run_in(db: Db, opening: Opening) -> Run | None:
+    """Return the run recorded for this window, or None."""
     return _run(db.execute("SELECT * FROM scheduled_runs WHERE opening = ?", (opening.name,)).fetchone())
 
 
@@ -71,7 +75,7 @@ def add_run(db: Db, opening: Opening, run: Run) -> None:
 
 
 def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
-    """No-op if none is running."""
+    """Give the running scheduled run its result. Does nothing if none is running."""
     db.execute(
         "UPDATE scheduled_runs SET result = ?, message = ?, at = ? WHERE result = ?",
         (result, message, timestamp(at), RunResult.RUNNING),
@@ -79,7 +83,10 @@ def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
 
 
 def last_run(db: Db) -> Run | None:
-    """The one that is running, if a later window could not start because of it."""
+    """Return the running scheduled run, or else the latest one, or None.
+
+    The running one wins even over a later window that could not start because of it.
+    """
     row = db.execute(
         "SELECT * FROM scheduled_runs ORDER BY result = ? DESC, id DESC LIMIT 1", (RunResult.RUNNING,)
     ).fetchone()
@@ -91,7 +98,7 @@ def _run(row: sqlite3.Row | None) -> Run | None:
 
 
 def failures(db: Db) -> list[Operation]:
-    """The updates and restarts that did not succeed, whoever started them, except the accepted ones."""
+    """Return the failed and cancelled updates and reboots that are not accepted, whoever started them."""
     rows = db.execute(
         """SELECT id FROM operations
             WHERE kind IN ('update', 'restart') AND outcome IN ('failed', 'cancelled')
@@ -101,10 +108,16 @@ def failures(db: Db) -> list[Operation]:
 
 
 def require_no_failure(db: Db) -> None:
-    """For a run that has begun. Raises `Conflict`."""
+    """Raise `Conflict` if a failed or cancelled update or reboot is not accepted.
+
+    This is for a run that has begun.
+    """
     if why := suspension(failures(db)):
         raise Conflict(why)
 
 
 def accept_failures(db: Db) -> None:
-    db.executemany("INSERT INTO accepted_failures VALUES (?)", [(one.id,) for one in failures(db)])
+    """Accept all failed and cancelled updates and reboots, so that they do not suspend the schedule."""
+    db.executemany(
+        "INSERT INTO accepted_failures VALUES (?)", [(operation.id,) for operation in failures(db)]
+    )
