@@ -65,7 +65,7 @@ def _keep(database: Path) -> None:
         if file.exists():
             file.replace(target)
     kept.hardlink_to(database)
-    for log, kept_log in list(zip(_files(database), _files(kept), strict=True))[1:]:
+    for log, kept_log in zip(_files(database)[1:], _files(kept)[1:], strict=True):
         if log.exists():
             log.replace(kept_log)
 

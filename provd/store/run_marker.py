@@ -85,9 +85,8 @@ class RunMarker:
             if not isinstance(exc, FileNotFoundError):  # as at the first start
                 log.info("no usable record of the last run: %s", exc)
             if (last_used := last_activity_before_update(self._store)) is not None:
-                return Doubt(
-                    UPDATED, ALL_STATES - ANSWERED if abs(now() - last_used) < RECENT else ALL_STATES
-                )
+                is_recent = abs(now() - last_used) < RECENT
+                return Doubt(UPDATED, ALL_STATES - ANSWERED if is_recent else ALL_STATES)
             return self._doubt_after_restart()
         if absent > LONGEST_ABSENCE:
             return Doubt(f"provd was not running for {duration(absent)}")

@@ -32,9 +32,8 @@ def include(db: Db, operation_id: OperationId, *names: str) -> None:
         "SELECT * FROM steps WHERE operation_id = ? ORDER BY position", (operation_id,)
     ).fetchall()
     current = max((row["position"] for row in rows if row["started_at"]), default=-1)
-    if late := [
-        row for row in rows if row["name"] in names and not row["planned"] and row["position"] < current
-    ]:
+    added = [row for row in rows if row["name"] in names and not row["planned"]]
+    if late := [row for row in added if row["position"] < current]:
         rows.sort(key=lambda row: current + 0.5 if row in late else row["position"])
         db.executemany(
             "UPDATE steps SET position = ? WHERE operation_id = ? AND name = ?",

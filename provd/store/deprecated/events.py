@@ -30,8 +30,8 @@ def deprecated_row(db: Db, new: NewActivity) -> NewActivity | None:
     if activity.has_in(db, new.operation_id, [new.event]):
         return None
     event, message = _ROWS[new.event]
-    if event is Event.HOST_WAKE and State.PXE_READY not in [
-        host.state for host in hosts.some(db, [new.host_id])
-    ]:
-        return None
+    if event is Event.HOST_WAKE:
+        states = [host.state for host in hosts.some(db, [new.host_id])]
+        if State.PXE_READY not in states:
+            return None
     return evolve(new, event=event, message=message, level=Level.INFO)

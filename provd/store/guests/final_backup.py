@@ -53,9 +53,9 @@ def forget_outdated(db: Db, guests: Iterable[Guest]) -> None:
 
 def _describe(db: Db, host_id: HostId) -> None:
     """List the guests in the host's unfinished step `BRING_BACK`, or resolve it if none is left."""
-    if names := [
-        guest.label + (guest.backup and f" (from {guest.backup})") for guest in of(db, host_id).values()
-    ]:
+    guests = of(db, host_id).values()
+    names = [f"{guest.label} (from {guest.backup})" if guest.backup else guest.label for guest in guests]
+    if names:
         message = f"These guests still have to come back: {', '.join(names)}."
         unfinished_steps.put(db, host_id, unfinished_steps.BRING_BACK, message)
     else:

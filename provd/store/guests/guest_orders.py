@@ -64,11 +64,13 @@ def drop_settled(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
     statuses = {guest.vmid: guest.status for guest in guests}
     rows = db.execute("SELECT host_id, vmid FROM guest_tasks WHERE checked_at < ?", (timestamp(seen_at),))
     for host_id, vmid in rows.fetchall():
-        is_deleted = vmid not in statuses and unfinished_steps.SETTLE_RESCUE not in unfinished_steps.steps(
-            db, host_id
-        )
+        is_deleted = vmid not in statuses and not _has_unsettled_rescue(db, host_id)
         if (is_deleted or statuses.get(vmid) == "running") and operations.active_on(db, host_id) is None:
             remove(db, host_id, vmid)
+
+
+def _has_unsettled_rescue(db: Db, host_id: HostId) -> bool:
+    return unfinished_steps.SETTLE_RESCUE in unfinished_steps.steps(db, host_id)
 
 
 def put_orders(db: Db, operation_id: OperationId, orders: GuestOrders) -> None:

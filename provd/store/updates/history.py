@@ -88,7 +88,8 @@ def _outlines(db: Db) -> list[_Outline]:
     outlines = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
     starts = [rollout.row["after_operation"] for rollout in rollouts]
     for row in db.execute(_OPERATIONS):
-        last = rollouts[count - 1] if (count := bisect_left(starts, row["id"])) else None
+        started_before = bisect_left(starts, row["id"])
+        last = rollouts[started_before - 1] if started_before else None
         if last and last.includes(row):
             last.ids.append(row["id"])
         else:
@@ -148,7 +149,8 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, 
     waiting = tuple(name for name in nodes if name not in reached)
     ended_at, reason = optional_moment(row["ended_at"]), ""
     if ended_at is None or any(operation.active for operation in last):
-        state, reason, ended_at = RunState.PAUSED if row["paused"] else RunState.RUNNING, row["paused"], None
+        state = RunState.PAUSED if row["paused"] else RunState.RUNNING
+        reason, ended_at = row["paused"], None
     elif row["result"]:
         state, reason = RunState(row["result"]), row["message"]
     elif broken := [operation for operation in last if operation.outcome is not Outcome.DONE]:
@@ -159,7 +161,8 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, 
         )
     elif waiting or not attempts:
         late = ", ".join(name for name in waiting if not nodes[name]) if waiting else "the first node"
-        state, reason = RunState.UNFINISHED, late and f"it ended before {late}"
+        state = RunState.UNFINISHED
+        reason = f"it ended before {late}" if late else ""
     else:
         state = RunState.DONE
     if taken_out := [f"{name} was {nodes[name]}" for name in waiting if nodes[name]]:
