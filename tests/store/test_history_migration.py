@@ -22,7 +22,7 @@ def test_earlier_runs_keep_their_nodes_and_their_order():
         insert(db, "renewals", **run, started_at=at(10), ended_at=at(20), restart_guests=0, window="")
         for number, name in enumerate(("renamed", "pve2"), 1):
             insert(db, "hosts", **host, hostname=name, mac=f"02:00:00:00:00:0{number}", registered_at=at(0))
-            insert(db, "renewal_hosts", rollout_id=1, position=number, host_id=number, since_operation=1)
+            insert(db, "renewal_hosts", renewal_id=1, position=number, host_id=number, since_operation=1)
         for minute, number, name in ((0, 1, "pve1"), (10, 1, "pve1"), (15, None, "gone"), (30, 2, "pve2")):
             times = {"started_at": at(minute), "finished_at": at(minute + 1)}
             insert(db, "operations", **run, **times, host_id=number, hostname=name, outcome="done")
