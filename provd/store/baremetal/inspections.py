@@ -4,21 +4,21 @@ from provd.domain.baremetal.inspection import Inspection
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Operation
 from provd.store import operations
-from provd.store.baremetal import records
 from provd.store.database import Db
+from provd.store.json_columns import from_json, to_json
 
 
 def put(db: Db, operation_id: OperationId, inspection: Inspection) -> None:
     db.execute(
         "INSERT OR REPLACE INTO inspections (operation_id, record) VALUES (?, ?)",
-        (operation_id, records.dump(inspection)),
+        (operation_id, to_json(inspection)),
     )
 
 
 def find(db: Db, operation_id: OperationId) -> Inspection | None:
-    """None: it is another kind of operation."""
+    """Return what an inspection has found, or None for another kind of operation."""
     row = db.execute("SELECT record FROM inspections WHERE operation_id = ?", (operation_id,)).fetchone()
-    return records.load(row["record"], Inspection) if row is not None else None
+    return from_json(row["record"], Inspection) if row is not None else None
 
 
 def get(db: Db, operation_id: OperationId) -> Inspection:
@@ -28,6 +28,7 @@ def get(db: Db, operation_id: OperationId) -> Inspection:
 
 
 def latest(db: Db, host_id: HostId) -> OperationId | None:
+    """Return the ID of the host's last inspection, or None."""
     row = db.execute(
         """SELECT max(id) FROM inspections CROSS JOIN operations ON id = operation_id
             WHERE host_id = ?""",
@@ -37,7 +38,10 @@ def latest(db: Db, host_id: HostId) -> OperationId | None:
 
 
 def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
-    """The host's last operation, if that is an inspection. Any other one may have changed the disks."""
+    """Return the host's last operation and its findings, if that is an inspection.
+
+    Any other operation may have changed the disks.
+    """
     for operation in operations.latest(db, 1, host_id=host_id):
         if (inspection := find(db, operation.id)) is not None:
             return operation, inspection
@@ -45,7 +49,7 @@ def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
 
 
 def open_hosts(db: Db) -> frozenset[HostId]:
-    """The hosts whose last operation is an inspection that runs or has succeeded."""
+    """Return the hosts whose last operation is an inspection that runs or has succeeded."""
     rows = db.execute(
         """SELECT host_id FROM inspections CROSS JOIN operations AS o ON id = operation_id
             WHERE coalesce(outcome, 'done') = 'done'

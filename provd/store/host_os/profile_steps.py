@@ -8,13 +8,14 @@ from provd.domain.hosts import OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.store.database import Db
+from provd.store.rows import from_row
 
 
 @frozen(kw_only=True)
 class ProfileStep:
     title: str
     state: State
-    """Of the host, when provd takes the step."""
+    """The state of the host in which provd takes the step."""
     outcome: Outcome | None
     """`done` or `failed`. None: not taken yet."""
     detail: str
@@ -31,6 +32,7 @@ def plan(db: Db, operation_id: OperationId, steps: Iterable[tuple[str, State]]) 
 
 
 def finish(db: Db, operation_id: OperationId, title: str, outcome: Outcome, detail: str) -> None:
+    """Record the result of the operation's step with this title."""
     db.execute(
         "UPDATE profile_steps SET outcome = ?, detail = ? WHERE operation_id = ? AND title = ?",
         (outcome, detail, operation_id, title),
@@ -45,13 +47,6 @@ def take_again(db: Db, operation_id: OperationId, titles: Iterable[str]) -> None
 
 
 def of(db: Db, operation_id: OperationId) -> Sequence[ProfileStep]:
+    """Return the profile steps of an operation, in the order in which they were planned."""
     rows = db.execute("SELECT * FROM profile_steps WHERE operation_id = ? ORDER BY rowid", (operation_id,))
-    return [
-        ProfileStep(
-            title=row["title"],
-            state=State(row["state"]),
-            outcome=Outcome(row["outcome"]) if row["outcome"] is not None else None,
-            detail=row["detail"],
-        )
-        for row in rows
-    ]
+    return [from_row(row, ProfileStep) for row in rows]

@@ -4,18 +4,18 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 
 from attrs import field, frozen
-from cattrs.preconf.json import make_converter
 
 from provd.domain.recovery.forecast.changes import Known
 from provd.domain.recovery.forecast.expendable import Mark
 from provd.domain.recovery.forecast.result import NodeForecast
 from provd.store.database import Db
-
-_JSON = make_converter()
+from provd.store.json_columns import from_plain_json, to_plain_json
 
 
 @frozen(kw_only=True)
 class ForecastRecord:
+    """What provd keeps from one round of forecasts to the next."""
+
     marks: tuple[Mark, ...] = ()
     known: Known | None = None
     """None: there was no result yet."""
@@ -26,33 +26,35 @@ class ForecastRecord:
 
 
 def everyone(db: Db) -> dict[str, NodeForecast]:
-    """By the name of the node, in lower case."""
-    found = (_parse(row["result"]) for row in db.execute("SELECT result FROM forecasts"))
-    return {one.node.lower(): one for one in found}
+    """Return the last forecast of each node, by its name in lower case."""
+    forecasts = (_parse(row["result"]) for row in db.execute("SELECT result FROM forecasts"))
+    return {forecast.node.lower(): forecast for forecast in forecasts}
 
 
 def replace_all(db: Db, results: Iterable[NodeForecast]) -> None:
-    """A node that is no host is left out."""
+    """Replace all stored forecasts. A node that is no host is left out."""
     db.execute("DELETE FROM forecasts")
-    rows = [(_JSON.dumps(one), one.node.lower()) for one in results]
+    rows = [(to_plain_json(result), result.node.lower()) for result in results]
     db.executemany("INSERT INTO forecasts SELECT id, ? FROM hosts WHERE hostname = ?", rows)
 
 
 def record(db: Db) -> ForecastRecord:
+    """Return what was kept from the last round of forecasts, or an empty record."""
     row = db.execute("SELECT record FROM forecast_record").fetchone()
-    return _JSON.loads(row["record"], ForecastRecord) if row is not None else ForecastRecord()
+    return from_plain_json(row["record"], ForecastRecord) if row is not None else ForecastRecord()
 
 
 def put_record(db: Db, new: ForecastRecord) -> None:
-    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (_JSON.dumps(new),))
+    db.execute("INSERT OR REPLACE INTO forecast_record VALUES (1, ?)", (to_plain_json(new),))
 
 
 def forget(db: Db) -> None:
+    """Delete all forecasts, and the record kept between their rounds."""
     db.execute("DELETE FROM forecasts")
     db.execute("DELETE FROM forecast_record")
 
 
 @lru_cache(maxsize=32)
 def _parse(text: str) -> NodeForecast:
-    """Pages read the results again after each commit."""
-    return _JSON.loads(text, NodeForecast)
+    """Parse a stored forecast. It is cached, because pages read the results again after each commit."""
+    return from_plain_json(text, NodeForecast)

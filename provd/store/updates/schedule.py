@@ -8,7 +8,8 @@ from provd.domain.operations import Operation
 from provd.domain.updates.rollout import Window
 from provd.domain.updates.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension_reason
 from provd.store import operations
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, timestamp
+from provd.store.rows import from_row
 
 
 def get(db: Db) -> Schedule | None:
@@ -27,7 +28,7 @@ def get(db: Db) -> Schedule | None:
 
 
 def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
-    """`skipped` names a window that is not to be used."""
+    """Replace the schedule. `skipped` names a window that is not to be used."""
     db.execute(
         "INSERT OR REPLACE INTO update_schedule VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
@@ -44,6 +45,7 @@ def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
 
 
 def set_zone(db: Db, name: str) -> None:
+    """Set the schedule's time zone, unless it has one."""
     db.execute("UPDATE update_schedule SET timezone = ? WHERE timezone IS NULL", (name,))
 
 
@@ -52,12 +54,15 @@ def remove(db: Db) -> None:
 
 
 def used(db: Db) -> frozenset[str]:
-    """The names of the windows in which nothing starts any more."""
+    """Return the names of the windows in which nothing starts any more: those with a run, and the skipped
+    one.
+    """
     rows = db.execute("SELECT opening FROM scheduled_runs UNION ALL SELECT skipped FROM update_schedule")
     return frozenset(row["opening"] for row in rows)
 
 
 def run_in(db: Db, opening: Opening) -> Run | None:
+    """Return the run recorded for this window, or None."""
     return _run(db.execute("SELECT * FROM scheduled_runs WHERE opening = ?", (opening.name,)).fetchone())
 
 
@@ -70,7 +75,7 @@ def add_run(db: Db, opening: Opening, run: Run) -> None:
 
 
 def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
-    """No-op if none is running."""
+    """Give the running scheduled run its result. Does nothing if none is running."""
     db.execute(
         "UPDATE scheduled_runs SET result = ?, message = ?, at = ? WHERE result = ?",
         (result, message, timestamp(at), RunResult.RUNNING),
@@ -78,7 +83,10 @@ def end_run(db: Db, result: RunResult, message: str, at: datetime) -> None:
 
 
 def last_run(db: Db) -> Run | None:
-    """The one that is running, if a later window could not start because of it."""
+    """Return the running scheduled run, or else the latest one, or None.
+
+    The running one wins even over a later window that could not start because of it.
+    """
     row = db.execute(
         "SELECT * FROM scheduled_runs ORDER BY result = ? DESC, id DESC LIMIT 1", (RunResult.RUNNING,)
     ).fetchone()
@@ -86,11 +94,11 @@ def last_run(db: Db) -> Run | None:
 
 
 def _run(row: sqlite3.Row | None) -> Run | None:
-    return Run(at=moment(row["at"]), result=RunResult(row["result"]), message=row["message"]) if row else None
+    return from_row(row, Run) if row else None
 
 
 def failures(db: Db) -> list[Operation]:
-    """The updates and restarts that did not succeed, whoever started them, except the accepted ones."""
+    """Return the failed and cancelled updates and reboots that are not accepted, whoever started them."""
     rows = db.execute(
         """SELECT id FROM operations
             WHERE kind IN ('update', 'restart') AND outcome IN ('failed', 'cancelled')
@@ -100,10 +108,16 @@ def failures(db: Db) -> list[Operation]:
 
 
 def require_no_failure(db: Db) -> None:
-    """For a run that has begun. Raises `Conflict`."""
+    """Raise `Conflict` if a failed or cancelled update or reboot is not accepted.
+
+    This is for a run that has begun.
+    """
     if why := suspension_reason(failures(db)):
         raise Conflict(why)
 
 
 def accept_failures(db: Db) -> None:
-    db.executemany("INSERT INTO accepted_failures VALUES (?)", [(one.id,) for one in failures(db)])
+    """Accept all failed and cancelled updates and reboots, so that they do not suspend the schedule."""
+    db.executemany(
+        "INSERT INTO accepted_failures VALUES (?)", [(operation.id,) for operation in failures(db)]
+    )

@@ -10,7 +10,7 @@ from provd.proxmox.read import own_guest
 
 
 def hide_cards(patch):
-    patch.setattr(own_guest, "hides_cards", lambda: True)
+    patch.setattr(own_guest, "hides_nics", lambda: True)
 
 
 async def test_it_asks_for_its_guest_before_that_could_be_stopped(tmp_path, monkeypatch):
