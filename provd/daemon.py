@@ -35,7 +35,7 @@ from provd.provisioning.hosts.hardware_history import NodeHardware
 from provd.proxmox.credentials.files import credentials_dir
 from provd.recovery.repair.late_downloads import LateDownloads
 from provd.store import activity
-from provd.store.background import contained, keep_running, keep_serving
+from provd.store.background import keep_running, keep_serving, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.background_jobs.scheduler import run_background_jobs
 from provd.store.cluster import rejoins
@@ -350,7 +350,7 @@ async def stop_on_signal(
         task_status.started()
         async for number in signals:
             if number == signal.SIGHUP:
-                with contained(parts.fleet, "the reload of server-types.yaml"):
+                with reporting_errors(parts.fleet, "the reload of server-types.yaml"):
                     parts.server_types.reload()
                     await report_server_types(parts)
                 continue

@@ -20,7 +20,7 @@ from provd.domain.errors import ClusterFailed, Invalid, SshFailed
 from provd.domain.health import lost_votes
 from provd.proxmox.access import ClusterAccess
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.qdevice import with_stopped
+from provd.proxmox.read.qdevice import with_stopped_qdevice
 from provd.proxmox.ssh.host_keys import NodeKeys
 from provd.store.background_jobs.deferrals import cluster_deferral
 from provd.store.background_jobs.registry import ScheduledJob
@@ -199,7 +199,7 @@ class ClusterMonitor:
             survey, failure = await self._survey(is_routine=is_routine)
             changing |= self._fleet.store.read(departures.changing)
             lost = lost_votes(self._fleet.store.read_cached(node_readings.everyone))
-            survey = with_stopped(survey, lost)
+            survey = with_stopped_qdevice(survey, lost)
             if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
                 changing = frozenset()  # The operations do not explain why there is no quorum.
             settled = survey.with_back(changing) if survey is not None else None

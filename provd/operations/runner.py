@@ -38,7 +38,7 @@ from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
 from provd.domain.text.wording import ending
 from provd.store import hosts, operations, steps
-from provd.store.background import contained, keep_running
+from provd.store.background import keep_running, reporting_errors
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import until_available
 from provd.system.installation import log_command
@@ -337,7 +337,7 @@ class Operations:
 
     async def _cleaned_up(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         what = f"the clean-up of {operation.noun} {operation.id}"
-        with contained(self._fleet, what), trio.move_on_after(CLEAN_UP_SECONDS):
+        with reporting_errors(self._fleet, what), trio.move_on_after(CLEAN_UP_SECONDS):
             try:
                 return await self._workflow.undo(operation, outcome, reason)
             except* StoreUnavailable as group:

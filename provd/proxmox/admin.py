@@ -30,7 +30,7 @@ from provd.proxmox.commands import join as join_commands
 from provd.proxmox.commands import leave as leave_commands
 from provd.proxmox.commands.ha_rules import forget_node
 from provd.proxmox.connection import ClusterConnection, Reached
-from provd.proxmox.read.affinity import read_affinities, read_displaced
+from provd.proxmox.read.affinity import read_affinities, read_guests_to_move_back
 from provd.proxmox.read.cache import SharedAnswers
 from provd.proxmox.read.fencing import Fencing, read_fencing
 from provd.proxmox.read.machine import Machine, describe_command, parse_machine
@@ -206,7 +206,7 @@ class ClusterAdmin:
 
     async def displaced_from(self, name: str, password: Secret | None) -> frozenset[int]:
         """Return the IDs of the guests that HA moves back when the maintenance of the node `name` ends."""
-        return await read_displaced(await self._reader(password, name), name)
+        return await read_guests_to_move_back(await self._reader(password, name), name)
 
     async def remove_node(self, name: str, password: Secret | None) -> None:
         """Run `pvecm delnode`. It fails if the node was removed before."""
@@ -225,7 +225,9 @@ class ClusterAdmin:
         certificate.
         """
         async with self._shell(avoid=name) as (node, session):
-            done = await session.run(leave_commands.tidy_command(name, stamp, keep_settings=keep_settings))
+            done = await session.run(
+                leave_commands.clean_up_command(name, stamp, keep_settings=keep_settings)
+            )
             if done.exit_status not in (0, leave_commands.GUESTS_THERE):
                 raise _refused(node, "the clean-up", done)
         facts = dict(line.partition(" ")[::2] for line in done.stdout.splitlines())

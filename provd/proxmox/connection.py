@@ -45,7 +45,7 @@ from provd.store.guests import infrastructure_guests as servers
 from provd.store.guests import known_guests
 from provd.store.host_changes import Fleet
 
-PATIENCE_SECONDS = 30
+NODE_TIMEOUT_SECONDS = 30
 """Time limit for one node, before the next one is tried. A machine that hangs can still accept
 connections."""
 
@@ -375,7 +375,7 @@ class ClusterConnection:
         for login, candidate in self._attempts(logins, avoid):
             answered = False
             try:
-                with trio.move_on_after(PATIENCE_SECONDS):
+                with trio.move_on_after(NODE_TIMEOUT_SECONDS):
                     api, status = await self._ask(candidate, login)
                     is_known = status.is_like(before) and self.known.has_all(status)
                     fingerprints = None if is_known else await api.fingerprints()
@@ -391,7 +391,7 @@ class ClusterConnection:
                 continue
             if not answered:
                 failures.append(
-                    ClusterFailed(f"the node {candidate} did not respond within {PATIENCE_SECONDS} s")
+                    ClusterFailed(f"the node {candidate} did not respond within {NODE_TIMEOUT_SECONDS} s")
                 )
                 continue
             if api.node_name.lower() in avoid:

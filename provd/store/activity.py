@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 KEPT = timedelta(days=90)
@@ -126,7 +126,7 @@ def latest(
     return _select(db, where, "ORDER BY id DESC", limit)
 
 
-def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
+def state_change_rows(db: Db, operation_id: OperationId) -> list[Activity]:
     """Return the rows of an operation that changed its host's state, oldest first.
 
     They include those in which the node was released, left the cluster, or its host was removed.
@@ -143,7 +143,7 @@ def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
     return [from_row(row, Activity) for row in rows]
 
 
-def troubles(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
+def warnings_and_errors(db: Db, operation_id: OperationId, limit: int) -> list[Activity]:
     """Return the last `limit` warnings and errors of an operation, oldest first.
 
     Its `operation.*` events, such as its final row, are left out.
@@ -178,7 +178,7 @@ def warnings(db: Db, depth: int, host_ids: Iterable[HostId]) -> dict[HostId, str
     return {HostId(row["host_id"]): row["message"] for row in rows}
 
 
-def seen_last(db: Db, operation_id: OperationId) -> list[Activity]:
+def last_row_before_end(db: Db, operation_id: OperationId) -> list[Activity]:
     """Return the last row before the operation ended or its host failed, as a list of at most one."""
     rows = db.execute(
         """SELECT * FROM activity
@@ -189,7 +189,7 @@ def seen_last(db: Db, operation_id: OperationId) -> list[Activity]:
     return [from_row(row, Activity) for row in rows]
 
 
-def extent(db: Db, operation_id: OperationId) -> tuple[int, int]:
+def count_and_first_id(db: Db, operation_id: OperationId) -> tuple[int, int]:
     """Return the number of rows of an operation, and the id of the first (0: none)."""
     row = db.execute(
         "SELECT count(*) AS lines, coalesce(min(id), 0) AS first FROM activity WHERE operation_id = ?",
@@ -232,7 +232,7 @@ def prune(db: Db, at: datetime) -> None:
     """
     db.execute("DELETE FROM activity WHERE id <= (SELECT max(id) FROM activity) - ?", (MOST_KEPT,))
     oldest = db.execute("SELECT at FROM activity ORDER BY id LIMIT 1").fetchone()
-    if oldest is None or moment(oldest["at"]) >= at - KEPT:
+    if oldest is None or parse_timestamp(oldest["at"]) >= at - KEPT:
         return
     db.execute(
         """DELETE FROM activity WHERE at <

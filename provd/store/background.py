@@ -66,7 +66,7 @@ async def keep_serving(
 
 
 @contextmanager
-def contained(fleet: Fleet, what: str) -> Iterator[None]:
+def reporting_errors(fleet: Fleet, what: str) -> Iterator[None]:
     """Report any error of the block, and continue after it."""
     try:
         yield

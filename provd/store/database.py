@@ -41,7 +41,7 @@ ROWS_KNOWN = 8192
 
 MOST_CACHED = 256
 """The number of query results to cache. It is limited, because clients choose the arguments."""
-LEAST_ROOM = 1 << 16
+MIN_FREE_BYTES = 1 << 16
 """The free bytes below which the disk counts as full."""
 
 DAMAGED = frozenset({sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB})
@@ -355,7 +355,7 @@ def is_full(directory: Path) -> bool:
     False if the directory is not accessible. SQLite may report a full disk as an I/O error.
     """
     try:
-        return disk_usage(directory).free < LEAST_ROOM
+        return disk_usage(directory).free < MIN_FREE_BYTES
     except OSError:
         return False
 
@@ -378,19 +378,19 @@ def timestamp(at: datetime) -> str:
     return at.astimezone(UTC).isoformat(timespec="milliseconds")
 
 
-def moment(text: str) -> datetime:
+def parse_timestamp(text: str) -> datetime:
     """Parse a stored ISO 8601 time."""
     return datetime.fromisoformat(text)
 
 
-def optional_moment(text: str | None) -> datetime | None:
+def parse_optional_timestamp(text: str | None) -> datetime | None:
     """Parse a stored ISO 8601 time. None stays None."""
-    return None if text is None else moment(text)
+    return None if text is None else parse_timestamp(text)
 
 
 def now() -> datetime:
     """The current time in UTC, with the precision of the database."""
-    return moment(timestamp(clock.now()))
+    return parse_timestamp(timestamp(clock.now()))
 
 
 def _data_version(db: Db) -> int:

@@ -12,7 +12,7 @@ from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import TEST_MACHINE, Host, HostId, HostOptions, IPAddress, Mac, Sighting
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.provisioning.layout import Layout
-from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
+from provd.store.database import ROWS_KNOWN, Db, parse_optional_timestamp, parse_timestamp, timestamp
 from provd.store.host_options import options_from_json, options_to_json
 from provd.store.json_columns import from_json, to_json
 from provd.store.rows import from_row
@@ -317,15 +317,15 @@ def _host_from_row(row: sqlite3.Row) -> Host:
         server_type=row["server_type"],
         options=options_from_json(row["options"]),
         state=State(row["state"]),
-        state_since=moment(row["state_since"]),
-        registered_at=moment(row["registered_at"]),
+        state_since=parse_timestamp(row["state_since"]),
+        registered_at=parse_timestamp(row["registered_at"]),
         ip=ip_address(row["ip"]) if row["ip"] else None,
         hardware_id=row["hardware_id"],
         memory_mib=row["memory_mib"],
         inventory_pending=bool(row["inventory_pending"]),
-        retry_until=optional_moment(row["retry_until"]),
-        armed_until=optional_moment(row["armed_until"]),
-        address_used_at=optional_moment(row["address_used_at"]),
+        retry_until=parse_optional_timestamp(row["retry_until"]),
+        armed_until=parse_optional_timestamp(row["armed_until"]),
+        address_used_at=parse_optional_timestamp(row["address_used_at"]),
         protected=row["protected"],
         layout=from_json(row["layout"], Layout) if row["layout"] else None,
     )

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.provisioning.products import Product
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 
 _IMAGES = "SELECT * FROM images LEFT JOIN proven_images USING (sha256)"
 _PROVE = """
@@ -157,7 +157,7 @@ def _image_from_row(row: sqlite3.Row) -> Image:
         size=row["size"],
         mode_offset=row["mode_offset"],
         prepared_sha256=row["prepared_sha256"],
-        imported_at=moment(row["imported_at"]),
+        imported_at=parse_timestamp(row["imported_at"]),
         is_default=bool(row["is_default"]),
         proven_by=None if row["is_wrong"] else row["operation_id"],
         refuted_by=row["operation_id"] if row["is_wrong"] else None,

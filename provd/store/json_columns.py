@@ -23,14 +23,14 @@ from provd.domain.disks.contents import Content
 from provd.domain.hosts import Mac
 from provd.domain.text.input_parser import new_parser
 from provd.store.baremetal.disk_contents import parse_content
-from provd.store.database import moment, timestamp
+from provd.store.database import parse_timestamp, timestamp
 
 T = TypeVar("T")
 
 PARSER = new_parser(strict=False)
 """Checks stored values like the input of a machine: their types, and the length of texts and lists."""
 PARSER.register_structure_hook(Content, parse_content)
-PARSER.register_structure_hook(datetime, lambda text, _: moment(text))
+PARSER.register_structure_hook(datetime, lambda text, _: parse_timestamp(text))
 
 PLAIN = make_converter()
 """The unchanged JSON converter of cattrs. It limits no lengths."""

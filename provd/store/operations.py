@@ -19,7 +19,7 @@ from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, Outcome
 from provd.store import hosts
-from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
+from provd.store.database import ROWS_KNOWN, Db, parse_optional_timestamp, parse_timestamp, timestamp
 
 DURATION_BOUNDS = (60, 300, 600, 900, 1200, 1800, 2700, 3600, 7200)
 """The upper bounds of the buckets of `durations`, in seconds."""
@@ -290,7 +290,7 @@ def answer(db: Db, operation_id: OperationId) -> ServedAnswer | None:
     address, machine = row["answered_to"].split()
     return ServedAnswer(
         sealed=row["sealed_answer"],
-        at=moment(row["answered_at"]),
+        at=parse_timestamp(row["answered_at"]),
         address=address,
         machine=machine,
         times=row["answers_served"],
@@ -316,10 +316,10 @@ def _operation_from_row(row: sqlite3.Row) -> Operation:
         hostname=row["hostname"],
         kind=Kind(row["kind"]),
         started_by=row["started_by"],
-        started_at=moment(row["started_at"]),
+        started_at=parse_timestamp(row["started_at"]),
         outcome=Outcome(row["outcome"]) if row["outcome"] else None,
         reason=Reason(row["cause"], json.loads(row["evidence"]), json.loads(row["advice"])),
-        finished_at=optional_moment(row["finished_at"]),
+        finished_at=parse_optional_timestamp(row["finished_at"]),
         ending=Outcome(row["ending"]) if row["ending"] else None,
         paused=row["paused"],
         test_minutes=row["test_minutes"],

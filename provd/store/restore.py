@@ -36,7 +36,7 @@ def restore(backup: Path, database: Path, *, original: Path | None = None) -> Se
         with closing(connect(new)) as db:
             migrate(db, migrations())
             with transaction(db):
-                paused = takeover.stand_still(db, REASON)
+                paused = takeover.pause_everything(db, REASON)
                 auth.sign_out_everyone(db)
                 news = f"the database was restored from {backup.name}; paused operations: {len(paused)}"
                 activity.append(db, NewActivity(event=Event.DATABASE_RESTORED, message=news), now())

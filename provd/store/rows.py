@@ -7,12 +7,12 @@ from typing import TypeVar
 import cattrs
 
 from provd.domain.hosts import Mac
-from provd.store.database import moment
+from provd.store.database import parse_timestamp
 
 T = TypeVar("T")
 
 _CONVERTER = cattrs.Converter(detailed_validation=False)
-_CONVERTER.register_structure_hook(datetime, lambda text, _: moment(text))
+_CONVERTER.register_structure_hook(datetime, lambda text, _: parse_timestamp(text))
 _CONVERTER.register_structure_hook(Mac, lambda text, _: Mac(text))
 
 

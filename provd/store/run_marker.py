@@ -34,7 +34,7 @@ from provd.system.files import sync_path
 
 log = logging.getLogger("provd.store")
 
-LONGEST_ABSENCE = 300.0
+LONGEST_DOWNTIME = 300.0
 """The seconds of downtime after which provd does not continue without an operator."""
 SAVE_SECONDS = 10.0
 NOTE_SECONDS = 60.0
@@ -88,7 +88,7 @@ class RunMarker:
                 is_recent = abs(now() - last_used) < RECENT
                 return Doubt(UPDATED, ALL_STATES - ANSWERED if is_recent else ALL_STATES)
             return self._doubt_after_restart()
-        if absent > LONGEST_ABSENCE:
+        if absent > LONGEST_DOWNTIME:
             return Doubt(f"provd was not running for {duration(absent)}")
         if not self._has(row, at):
             return Doubt("the database is older than the one that provd used last")
@@ -105,7 +105,7 @@ class RunMarker:
             self._note.unlink()
             sync_path(self._note.parent)
             absent, stopped = clock.time() - last["time"], last["stopped"]
-            recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_ABSENCE
+            recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_DOWNTIME
             trusted = CONTAINER.exists() and recent and self._has(last["row"], last["at"])
         except (OSError, ValueError, LookupError, TypeError):
             trusted = stopped = False

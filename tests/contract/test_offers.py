@@ -10,7 +10,7 @@ from contract.scratch import SIZE
 from provd.cluster.rescued_guests.commands import read_usb
 from provd.domain.errors import ClusterFailed
 from provd.proxmox.read.backups import read_bound_jobs, read_content, read_contents
-from provd.proxmox.read.resources import read_offers, read_room
+from provd.proxmox.read.resources import read_free_space, read_offers
 
 
 async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, scratch):
@@ -25,9 +25,9 @@ async def test_one_node_tells_the_cores_storages_and_mappings_of_another(pve, sc
 
 
 async def test_a_node_tells_the_room_of_one_storage(pve):
-    assert await read_room(pve.nodes[0].run, pve.local) > 0
+    assert await read_free_space(pve.nodes[0].run, pve.local) > 0
     with pytest.raises(ClusterFailed):
-        await read_room(pve.nodes[0].run, "nowhere")
+        await read_free_space(pve.nodes[0].run, "nowhere")
 
 
 @pytest.mark.parametrize("kind", ["qemu", "lxc"])

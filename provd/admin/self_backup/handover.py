@@ -21,7 +21,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.credentials import commands
 from provd.proxmox.credentials.api_token import ApiToken
-from provd.proxmox.credentials.others import find_others, remove_others
+from provd.proxmox.credentials.others import find_other_credentials, remove_other_credentials
 from provd.proxmox.credentials.own_token import create_token
 from provd.store import operations
 from provd.store.admin import self_backup
@@ -163,12 +163,12 @@ class Handover:
         accepts = partial(self.verifier.accepts_token, node)
         tokens = [token for token in former.tokens if token != own.token and await accepts(token)]
         async with self.admin.open_node(node.name) as session:
-            others = await find_others(session, own)
+            others = await find_other_credentials(session, own)
             # An administrator may have given them any name.
             named = [token.name for token in tokens if token.user not in others.users]
             keys = {KeyPair(seed, "").body: "of the copy" for seed in former.keys}
             others = evolve(others, tokens=sorted({*others.tokens, *named}), keys={**keys, **others.keys})
-            await remove_others(session, others, own)
+            await remove_other_credentials(session, others, own)
         for token in tokens:
             if await accepts(token):
                 raise ClusterFailed(f"{node.name} still accepts the API token {token.name}")

@@ -82,7 +82,7 @@ class UnpackedBackup:
 
             def write(db: Db) -> list[str]:
                 """Make all changes to the unpacked database, and return the notes for the operator."""
-                paused = takeover.stand_still(db, PAUSED)
+                paused = takeover.pause_everything(db, PAUSED)
                 takeover.keep(db, rows)
                 own_access.set_user(db, own_user)
                 former = adopt_access(db, seal, manifest)

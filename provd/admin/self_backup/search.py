@@ -17,7 +17,11 @@ from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NeedsAnswer
 from provd.proxmox.access import ClusterAccess
-from provd.proxmox.credentials.others import Others, find_others, remove_others
+from provd.proxmox.credentials.others import (
+    OtherCredentials,
+    find_other_credentials,
+    remove_other_credentials,
+)
 from provd.store.admin import self_backup
 from provd.store.host_changes import Change
 from provd.system.keys import KeyPair
@@ -51,11 +55,11 @@ class Search:
         Raises `ClusterFailed` if no node tells.
         """
 
-        async def read(session: Session) -> tuple[bool, Others]:
+        async def read(session: Session) -> tuple[bool, OtherCredentials]:
             """Return whether the node has backups of another provd, and the credentials of other provds
             there.
             """
-            return bool(await self._foreign_copies(session)), await find_others(session, own)
+            return bool(await self._foreign_copies(session)), await find_other_credentials(session, own)
 
         own = self.access.credentials
         found, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, read)
@@ -84,7 +88,7 @@ class Search:
 
         async def remove(session: Session) -> None:
             async with lock:  # All nodes share users and keys.
-                await remove_others(session, await find_others(session, own), own)
+                await remove_other_credentials(session, await find_other_credentials(session, own), own)
             if with_copies:
                 await nodes.remove_copies(session, await self._foreign_copies(session))
 

@@ -26,7 +26,7 @@ from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.background_jobs import BackgroundJob
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
-from provd.store.background import contained, keep_running
+from provd.store.background import keep_running, reporting_errors
 from provd.store.background_jobs.registry import ScheduledJob
 from provd.store.database import now
 from provd.store.host_changes import Fleet
@@ -292,7 +292,7 @@ class ImageJobs:
                 log.exception("job %d failed because of a bug", job.id)
                 state, detail, error = JobState.FAILED, f"internal error ({type(exc).__name__})", exc
             with (
-                contained(self.library.fleet, "the clean-up after an image job"),
+                reporting_errors(self.library.fleet, "the clean-up after an image job"),
                 trio.move_on_after(FINISH_SECONDS, shield=True),
             ):
                 await self._report(job, state, detail)

@@ -122,7 +122,8 @@ def rebuild(
     print_findings([report], verbose)
     print_summary({"Rebuild": [what_happens(report)], **losses([report])})
     confirm(
-        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}{discarded_guests_clause(report)}. Continue?",
+        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}"
+        f"{discarded_guests_clause(report)}. Continue?",
         yes,
     )
     if report.get("serials"):

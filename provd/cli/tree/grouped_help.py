@@ -133,7 +133,7 @@ def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mappin
 
 
 class RootGroup(click.Group):
-    """The top-level group, whose help lists the commands by task from `ROOT_SECTIONS`, without importing any."""
+    """The top-level group, whose help lists the commands from `ROOT_SECTIONS` without importing any."""
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the sections of `ROOT_SECTIONS` in place of click's alphabetical list of commands."""

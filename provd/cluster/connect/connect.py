@@ -235,7 +235,7 @@ class ClusterConnector:
             def write(change: Change) -> None:
                 forget_cluster(change, self.access.configured_fingerprint)
                 for one in tests:
-                    selftests.set_fate(change.db, one.operation_id, is_gone=True, note=DISCONNECTED)
+                    selftests.set_cleanup_result(change.db, one.operation_id, is_gone=True, note=DISCONNECTED)
                 result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
                 change.note(
                     NewActivity(

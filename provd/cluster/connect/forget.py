@@ -33,7 +33,7 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     """
     created_cluster.forget(change.db)
     accounts.follow_cluster(change.db, configured_fingerprint)
-    node_machines.retire(change.db)
+    node_machines.mark_all_former(change.db)
     rollouts.end(change.db, change.at)  # it would go on with the next cluster
     schedule.remove(change.db)
     schedule.end_run(change.db, RunResult.UNFINISHED, "the cluster was removed from provd", change.at)

@@ -9,7 +9,7 @@ from provd.cluster.guests.restore_volumes.capacity import RestoreCandidate, usab
 from provd.domain.guests.recovery_options import GuestCondition, MissingRoom, split_volumes
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import Probe, each
-from provd.proxmox.read.resources import read_room
+from provd.proxmox.read.resources import read_free_space
 
 
 async def with_free_space(
@@ -25,7 +25,7 @@ async def with_free_space(
         nodes = [node for node in online if node == fitting.node]
         if not nodes and (storage := fitting.defined.get(name)) is not None and storage.is_shared:
             nodes = [node for node in online if storage.is_on(node)]
-        if name not in dead and isinstance(answer := await probe.ask(nodes, read_room, name), int):
+        if name not in dead and isinstance(answer := await probe.ask(nodes, read_free_space, name), int):
             free[name] = usable(answer)
 
     await each(read, sorted(fitting.ordinary().storages))

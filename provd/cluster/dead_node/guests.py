@@ -200,7 +200,7 @@ class RecoveryReader(GuestQuery):
         return self.saved_place(volume.name, home), ""
 
     async def _look_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
-        is_remote = storage.is_shared and not storage.is_only_marked
+        is_remote = storage.is_shared and not storage.needs_shared_flag
         listed = await self.probe.ask([home], remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE if is_remote else Place.UNKNOWN, listed.reason
@@ -227,7 +227,7 @@ class RecoveryReader(GuestQuery):
             is_local = isinstance(directory, NoAnswer) or not directory.is_remote
         if volume.name in listed and not is_local:
             return Place.SHARED, ""
-        if is_local or (storage.is_only_marked and not storage.is_directory):
+        if is_local or (storage.needs_shared_flag and not storage.is_directory):
             is_gone = self.saved_place(volume.name, self.node) is Place.SYSTEM_DISK
             note = f"{storage.storage} may only be marked as shared"
             return Place.SYSTEM_DISK if is_gone else Place.UNKNOWN, note

@@ -135,7 +135,7 @@ async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: st
     first = OperationId(int((backed_up_guest.backed_up_in or backed_up_guest.since).partition("-")[0]))
     if context.store.read(lambda db: operations.has_installed_since(db, context.host_id, first)):
         try:
-            await resources.read_room(context.ask, storage)
+            await resources.read_free_space(context.ask, storage)
         except resources.Inactive:
             return frozenset()
     raise ClusterFailed(f"{storage} does not list its volumes ({failure})") from failure

@@ -34,7 +34,7 @@ from provd.host_os.config_backup.tar import Entry
 from provd.operations.context import Context
 from provd.operations.step import Step
 from provd.proxmox.api.client import check_certificate
-from provd.proxmox.credentials.others import find_others, remove_others
+from provd.proxmox.credentials.others import find_other_credentials, remove_other_credentials
 from provd.proxmox.ssh import certificate
 from provd.proxmox.ssh.host import HostSsh
 from provd.proxmox.ssh.shell import shell
@@ -229,7 +229,7 @@ def _recognize(context: Context, member: KnownNode, change: Change) -> None:
 async def _remove_former_provds(context: Context, session: Session) -> None:
     """The configuration can be from before a recovery of provd."""
     own = context.services.access.credentials
-    await remove_others(session, await find_others(session, own), own)
+    await remove_other_credentials(session, await find_other_credentials(session, own), own)
 
 
 OF_THE_OLD_CLUSTER = (

@@ -86,7 +86,7 @@ class ClusterLeave:
 
     async def leave_and_restart(self, context: OperationContext) -> bool:
         """Remove a running member and restart it. False: it was not restarted."""
-        restarted = await self._leave_running(context, leave_commands.restart_command(context.host.mac))
+        restarted = await self._leave_running(context, leave_commands.pxe_reboot_command(context.host.mac))
         if restarted:
             await context.report(
                 Event.HOST_RESTARTED, f"{context.node} was restarted, to boot from the network"

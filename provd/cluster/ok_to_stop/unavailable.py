@@ -62,7 +62,7 @@ class Away:
             changing=departures.changing(db, except_for=except_for),
             returning=departures.returning(db),
             in_maintenance=maintenance.may_be_off(db),
-            closed=maintenance.closed(db),
+            closed=maintenance.closed_to_guests(db),
             reopened=maintenance.ended_since(db, now() - HA_FOLLOWS_WITHIN),
             outdated=pending.outdated(db),
             suspended_jobs=unfinished_steps.suspended_jobs(db),

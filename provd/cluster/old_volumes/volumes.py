@@ -23,7 +23,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read import guests as remains
 from provd.proxmox.read.guest_config import GuestConfig, Volume
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest
-from provd.proxmox.read.resources import read_room
+from provd.proxmox.read.resources import read_free_space
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
@@ -146,7 +146,7 @@ class GuestVolumes:
         for storage in sorted({name.partition(":")[0] for name in self._replicated - copies.keys()}):
             own = await self._datasets(self.guest.node, [storage])
             needed = sum(own[name].used for name in (self._replicated & own.keys()) - copies.keys())
-            if needed > (free := await read_room(self._on(target), storage)):
+            if needed > (free := await read_free_space(self._on(target), storage)):
                 return (
                     f"a new replica needs {size(needed)}, and {storage} on {target} has {size(free)} free. "
                     f"`provd host volumes {target.lower()}` lists its old volumes"

@@ -13,7 +13,7 @@ from provd.domain.recovery.old_volume_names import without_base
 from provd.domain.recovery.paused_replication import PausedJob
 from provd.proxmox.read.guests import Run, StorageDefinition, StoredGuest, output_of, read_absent
 from provd.proxmox.read.migrations import Answers
-from provd.proxmox.read.resources import read_room
+from provd.proxmox.read.resources import read_free_space
 from provd.proxmox.ssh.shell import shell
 
 _REFIT = files(__package__).joinpath("refit.sh").read_text()
@@ -55,7 +55,9 @@ async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping
         raise ClusterFailed(f"{storage.path} is missing or not mounted")
     rows = (await _get(run, f"/nodes/{node}/storage/{storage.storage}/content")).table(_VolumeRow, "rows")
     if storage.type == "lvm" and not rows:
-        await read_room(run, storage.storage)  # A volume group whose disk is missing is listed as empty.
+        await read_free_space(
+            run, storage.storage
+        )  # A volume group whose disk is missing is listed as empty.
     created: dict[str, str] = {}
     if storage.type == "zfspool":
         created = dict(re.findall(r"(.+)\t(\d+)", await output_of(run, shell(_CREATED, storage.pool))))

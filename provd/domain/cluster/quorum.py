@@ -33,7 +33,8 @@ def reboot_warning(cluster: Cluster) -> str:
     survivors = " or ".join(node.name for node in cluster.nodes if node.online)
     return (
         f"If {survivors} restarts, it has no quorum and starts no guest, not even a router or provd itself. "
-        f"Then make sure that the offline nodes are still off, and run `{regain_quorum_command(cluster)}` at its "
+        f"Then make sure that the offline nodes are still off, "
+        f"and run `{regain_quorum_command(cluster)}` at its "
         "console."
     )
 

@@ -140,7 +140,7 @@ class Notifier:
     @property
     def reaches_nobody(self) -> bool:
         """Whether there are targets for alerts, and the delivery to each one is overdue."""
-        jobs = self._fleet.background_jobs.standings_of(NOTIFY)
+        jobs = self._fleet.background_jobs.statuses_of(NOTIFY)
         verdicts = {job.verdict for job in jobs if Topic.ATTENTION in self.targets[job.subject].topics}
         return verdicts == {Verdict.OVERDUE}
 

@@ -30,7 +30,7 @@ from provd.proxmox.access import ClusterAccess
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.connection import ClusterConnection
 from provd.proxmox.read.machine import RUNNING_SYSTEM, Machine
-from provd.proxmox.read.management_nic import management_card, read_interfaces
+from provd.proxmox.read.management_nic import find_management_nic, read_interfaces
 from provd.proxmox.read.node_machines import NodeMachines
 from provd.proxmox.read.survey import read_disks, read_online_nodes
 from provd.store import hosts, operations
@@ -173,7 +173,7 @@ class NodeImporter:
         card = (
             registered[0]
             if registered
-            else management_card(await read_interfaces(member, node.name), links, str(node.address))
+            else find_management_nic(await read_interfaces(member, node.name), links, str(node.address))
         )
         if card is None:
             raise ClusterFailed(

@@ -91,7 +91,7 @@ def _starts(db: Db, operation: Operation) -> Starts:
     found: Starts = {}
     if (departure := departures.of(db, operation.id)) is not None:
         found[STAGES[departure.stage]] = (operation.started_at, None)
-    for line in activity.turning_points(db, operation.id):
+    for line in activity.state_change_rows(db, operation.id):
         if line.event in PHASES:
             found[PHASES[line.event]] = (line.at, line.id)
         elif line.after is not None and line.after not in (line.before, State.READY):

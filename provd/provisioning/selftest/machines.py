@@ -144,7 +144,7 @@ def describe_machine(record: SelftestRecord) -> str:
 
 
 def _save_fate(before: SelftestRecord, is_gone: bool, note: str, change: Change) -> SelftestRecord:
-    selftests.set_fate(change.db, before.operation_id, is_gone=is_gone, note=note)
+    selftests.set_cleanup_result(change.db, before.operation_id, is_gone=is_gone, note=note)
     after = selftests.get(change.db, before.operation_id)
     if is_gone or note != before.note:
         change.note(

@@ -27,7 +27,7 @@ class Firmware(StrEnum):
 
 
 @frozen
-class Storage:
+class StorageSpace:
     name: str
     free: int
     """Bytes."""
@@ -45,7 +45,7 @@ class Offer:
     vlans: Mapping[str, tuple[str, int]]
     """The parent and the ID of each VLAN interface."""
     addresses: Sequence[tuple[str, IPv4Interface]]
-    storages: Sequence[Storage]
+    storages: Sequence[StorageSpace]
     """Those that are active, and take the disks of virtual machines."""
 
 
@@ -77,10 +77,10 @@ def _addresses(lines: Sequence[str]) -> Iterator[tuple[str, IPv4Interface]]:
             yield name, IPv4Interface(address)
 
 
-def _storages(text: str, node: str) -> list[Storage]:
+def _storages(text: str, node: str) -> list[StorageSpace]:
     try:
         return [
-            Storage(
+            StorageSpace(
                 str(row["storage"]),
                 int(row.get("maxdisk", 0)) - int(row.get("disk", 0)),
                 bool(row.get("shared")),

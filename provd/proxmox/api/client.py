@@ -22,7 +22,7 @@ from provd.domain.accounts import ROOT
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
-from provd.proxmox.api.repeats import Interrupted, Repeats
+from provd.proxmox.api.repeats import Interrupted, Retries
 from provd.proxmox.api.responses import parse, parse_rows, read_response, rows, unexpected
 from provd.proxmox.credentials.api_token import ApiToken
 from provd.system.http_client import (
@@ -168,7 +168,7 @@ class ApiClient:
     """`root@pam`, or the name of a token."""
     node_name: str = ""
     """Its name in the cluster; empty until the first call of `status`."""
-    _repeats: Repeats = field(factory=Repeats, init=False, repr=False)
+    _repeats: Retries = field(factory=Retries, init=False, repr=False)
 
     @classmethod
     def at(cls, address: str, port: int, client: AsyncClient) -> Self:
@@ -217,7 +217,7 @@ class ApiClient:
         self.headers["Cookie"] = f"PVEAuthCookie={quote(answer.ticket, safe='')}"
         self.headers["CSRFPreventionToken"] = answer.CSRFPreventionToken
 
-    async def use_stand_in(self, token: ApiToken, ticket: Secret) -> bool:
+    async def use_fallback_ticket(self, token: ApiToken, ticket: Secret) -> bool:
         """Log in with a ticket in place of the token, and return whether the node accepts it.
 
         Without a CSRF token, a ticket only reads.

@@ -77,7 +77,7 @@ class Logins:
         seconds = KEPT_SECONDS
         if isinstance(secret, ApiToken):
             ticket = self.stand_ins.get(secret.name)
-            if ticket is None or not await api.use_stand_in(secret, ticket):
+            if ticket is None or not await api.use_fallback_ticket(secret, ticket):
                 await api.use_token(secret)
                 seconds = TOKEN_KEPT_SECONDS
         else:

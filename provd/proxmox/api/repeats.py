@@ -19,7 +19,7 @@ REPEAT_SECONDS = 6.0
 REST_SECONDS = 20.0
 """How long nothing is retried after retrying did not help. A check reads many paths, and waits only once."""
 
-PASSING = (503, 595, 596, 597, 599)
+TEMPORARY_STATUSES = (503, 595, 596, 597, 599)
 NO_ROUTE = "No route to host"
 
 
@@ -27,13 +27,15 @@ class Interrupted(ClusterFailed):
     """The node accepted the connection, but dropped it or presented another certificate."""
 
 
-def is_passing(response: Response) -> bool:
+def is_temporary_failure(response: Response) -> bool:
     """Whether the response is a temporary failure that is worth a retry."""
-    return response.status_code in PASSING and NO_ROUTE not in response.reason_phrase + response.text
+    return (
+        response.status_code in TEMPORARY_STATUSES and NO_ROUTE not in response.reason_phrase + response.text
+    )
 
 
 @define(eq=False)
-class Repeats:
+class Retries:
     """Retries the reads from one node."""
 
     _rests_until: float = -inf
@@ -51,7 +53,7 @@ class Repeats:
                 if self._gives_up(deadline):
                     raise
             else:
-                if not is_passing(response) or self._gives_up(deadline):
+                if not is_temporary_failure(response) or self._gives_up(deadline):
                     return response
             await pauses.wait()
 

@@ -156,7 +156,7 @@ STILL_RUNS = 3
 """Exit status of `migrate_command`: the guest did not shut down."""
 
 GUESTS_THERE = 3
-"""Exit status of `tidy_command`: everything except the node's directory was removed."""
+"""Exit status of `clean_up_command`: everything except the node's directory was removed."""
 
 
 def disarm_command() -> str:
@@ -209,7 +209,7 @@ def boot_entry_command(mac: Mac) -> str:
     return shell(_NETWORK_ENTRY + '[ -n "$entry" ]', "", mac.text.replace(":", ""))
 
 
-def restart_command(mac: Mac) -> str:
+def pxe_reboot_command(mac: Mac) -> str:
     """Return the command that reboots the machine after a moment.
 
     With UEFI, it selects a PXE boot from this NIC.
@@ -222,7 +222,7 @@ def power_off_command() -> str:
     return shell(_RESTART, "poweroff")
 
 
-def tidy_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
+def clean_up_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
     """Return the command that backs up and removes a former node's directory in /etc/pve/nodes and its root's
     key.
 

@@ -20,7 +20,7 @@ _KEY = re.compile(
 
 
 @frozen(kw_only=True)
-class Others:
+class OtherCredentials:
     """The users, API tokens and SSH keys that other installations of provd have in the cluster."""
 
     users: Sequence[str]
@@ -39,7 +39,7 @@ class Others:
         ]
 
 
-async def find_others(session: Session, own: ClusterCredentials) -> Others:
+async def find_other_credentials(session: Session, own: ClusterCredentials) -> OtherCredentials:
     """List the users, API tokens and SSH keys of other installations of provd. Raises `OutsideFailed`."""
     user, stem = (own.token.user, own.token.stem) if own.token else ("", "")
     done = await session.run(commands.list_access_command(user))
@@ -50,14 +50,16 @@ async def find_others(session: Session, own: ClusterCredentials) -> Others:
         raise ClusterFailed(f"{session.peer} could not list the tokens of {user}")
     # Each provd in a container has a token of the same user.
     ids = re.findall(r"^token (\S+)$", done.stdout, re.MULTILINE) if re.fullmatch(_USER, user) else []
-    return Others(
+    return OtherCredentials(
         users=[name for name in users if name != user],
         tokens=[f"{user}!{name}" for name in ids if name != stem and not name.startswith(f"{stem}-")],
         keys={body: name for body, name in _KEY.findall(done.stdout) if not own.key or body != own.key.body},
     )
 
 
-async def remove_others(session: Session, others: Others, own: ClusterCredentials) -> None:
+async def remove_other_credentials(
+    session: Session, others: OtherCredentials, own: ClusterCredentials
+) -> None:
     """Remove these users, tokens and keys, and verify that the cluster lists no other provd.
 
     Raises `OutsideFailed`.
@@ -70,5 +72,5 @@ async def remove_others(session: Session, others: Others, own: ClusterCredential
             *map(remove_key_command, others.keys),
         )
     ]
-    if left := (await find_others(session, own)).names:
+    if left := (await find_other_credentials(session, own)).names:
         raise ClusterFailed(f"the cluster still has {', '.join(left)}", evidence=filter(None, errors))

@@ -50,7 +50,7 @@ class _ManagerStatus:
     manager_status: _Manager = _Manager()
 
 
-async def read_displaced(member: ApiClient, node: str) -> frozenset[int]:
+async def read_guests_to_move_back(member: ApiClient, node: str) -> frozenset[int]:
     """Return the IDs of the guests that HA moves back when the maintenance of `node` ends.
 
     Raises `ClusterFailed`.

@@ -159,7 +159,7 @@ class StorageDefinition(StorageSettings):
         return self.type in ("dir", "btrfs")
 
     @property
-    def is_only_marked(self) -> bool:
+    def needs_shared_flag(self) -> bool:
         """Whether it is a directory or a volume group, for which `shared` is only the operator's claim.
 
         For other storages it follows from the type.

@@ -20,7 +20,7 @@ async def read_interfaces(member: ApiClient, node: str) -> Sequence[Interface]:
     return rows(await member.get(path), f"{member.name}{path}")
 
 
-def management_card(interfaces: Sequence[Interface], cards: Sequence[Link], address: str) -> Link | None:
+def find_management_nic(interfaces: Sequence[Interface], cards: Sequence[Link], address: str) -> Link | None:
     """Return the physical NIC through which the node is reached, or None if that is unclear.
 
     It is the only NIC, or else the one below the interface with the IPv4 gateway, with `address`, or with the

@@ -24,7 +24,7 @@ A NIC in a bond has its own MAC as `permaddr`.
 """
 
 
-async def read_cards(member: ApiClient, node: str) -> tuple[Link, ...]:
+async def read_nics(member: ApiClient, node: str) -> tuple[Link, ...]:
     """Return a node's physical NICs, with the MAC addresses from their `enx…` names.
 
     Returns none unless every NIC has such a name. Raises `ClusterFailed`.
@@ -44,7 +44,7 @@ async def read_cards(member: ApiClient, node: str) -> tuple[Link, ...]:
     return tuple(nics)
 
 
-async def read_cards_in_report(member: ApiClient, node: str) -> tuple[Link, ...]:
+async def read_nics_in_report(member: ApiClient, node: str) -> tuple[Link, ...]:
     """Return a node's Ethernet interfaces from its system report.
 
     Raises `ClusterFailed`, also if it lists none.

@@ -16,7 +16,7 @@ from provd.domain.text.secrets import Secret
 from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.api.client import check_certificate
 from provd.proxmox.connection import ClusterConnection
-from provd.proxmox.read.nics import read_cards, read_cards_in_report
+from provd.proxmox.read.nics import read_nics, read_nics_in_report
 from provd.store import hosts
 from provd.store.baremetal import identities
 from provd.store.cluster import departures, node_machines
@@ -52,7 +52,7 @@ class NodeMachines:
         if isinstance(survey, Survey) and survey.cluster is not None:
             unread = await self.learn(survey.cluster, password)
         elif survey is None and self.store.read(node_machines.current):
-            await self.store.write(node_machines.retire)
+            await self.store.write(node_machines.mark_all_former)
         current = self.store.read(node_machines.current)
         return Lookup(
             namesake=next((node.machine for node in current if node.is_called(host.hostname)), Identity()),
@@ -123,14 +123,14 @@ class NodeMachines:
         if machine is not None and machine.identity.links:
             return evolve(machine.identity, disks=())
         api = await self.connection.member(password)
-        nics = await read_cards(api, node.name)
+        nics = await read_nics(api, node.name)
         if not nics and node.machine.links:
             return node.machine
         if not nics:
             if quickly or trio.current_time() < self._next_report.get(node.name, 0):
                 raise ClusterFailed("provd could read them neither over SSH nor from its system report")
             try:
-                nics = await read_cards_in_report(api, node.name)
+                nics = await read_nics_in_report(api, node.name)
             finally:
                 if not nics:
                     self._next_report[node.name] = trio.current_time() + REPORT_AGAIN_SECONDS

@@ -16,7 +16,7 @@ def without_vote(cluster: Cluster, voters: Collection[int]) -> list[str]:
     return [node.name for node in cluster.nodes if node.online and node.nodeid not in voters]
 
 
-def with_stopped(survey: Survey | None, lost: Mapping[str, QDevice]) -> Survey | None:
+def with_stopped_qdevice(survey: Survey | None, lost: Mapping[str, QDevice]) -> Survey | None:
     """Add the QDevice to a survey as offline, if the survey lacks it although nodes have `lost` it.
 
     A node whose corosync-qdevice has stopped answers as if the cluster had no QDevice.

@@ -75,7 +75,7 @@ async def read_offers(run: Run, snippets: Collection[str]) -> Offers:
     )
 
 
-async def read_room(run: Run, storage: str) -> int:
+async def read_free_space(run: Run, storage: str) -> int:
     """Return the free bytes of a storage on the node behind `run`. Raises `Inactive` or another
     `ClusterFailed`.
 

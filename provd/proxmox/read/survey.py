@@ -182,7 +182,7 @@ def asked(member: ApiClient, path: str) -> str:
     return f"{member.name}{path}"
 
 
-async def read_all_of(
+async def read_complete_list(
     member: ApiClient, path: str, privilege: str, root: str, shared: SharedAnswers | None
 ) -> object:
     """Read a path that silently omits what the user may not see.
@@ -215,7 +215,7 @@ async def read_qdevice(member: ApiClient, nodes: int) -> tuple[int, bool]:
 async def read_guests(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
     """Return all guests of the cluster, sorted by ID. Raises `NodeRefused` if the user may not see all."""
     path = "/cluster/resources?type=vm"
-    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
+    data = await read_complete_list(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_guests(data, asked(member, path))
 
 
@@ -234,7 +234,7 @@ async def read_replication(
 ) -> tuple[ReplicationJob, ...]:
     """Return all replication jobs. The source of each is the node that `guests` lists for its guest."""
     path = "/cluster/replication"
-    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
+    data = await read_complete_list(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_replication(data, guests, asked(member, path))
 
 
@@ -249,7 +249,7 @@ async def read_jobs_without_run(member: ApiClient, node: str) -> dict[str, bool]
 
 async def read_storages(member: ApiClient, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
     path = "/storage"
-    data = await read_all_of(member, path, "Datastore.Audit", "/storage", shared)
+    data = await read_complete_list(member, path, "Datastore.Audit", "/storage", shared)
     return survey_parse.parse_storages(data, asked(member, path))
 
 

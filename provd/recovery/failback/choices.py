@@ -27,7 +27,7 @@ def planner_for(
     closed = {
         one.hostname: f"{one.hostname} is busy with {one.noun} {one.id}: wait for that" for one in others
     }
-    if name in maintenance.closed(db):
+    if name in maintenance.closed_to_guests(db):
         closed[name] = f"{name} is in maintenance: see `provd host unfinished {name}`"
     return Planner(
         admin=admin,

@@ -23,7 +23,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.guest_config import GuestConfig, is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import run_on
-from provd.proxmox.read.resources import read_room
+from provd.proxmox.read.resources import read_free_space
 
 
 @frozen(kw_only=True)
@@ -151,7 +151,7 @@ class Planner:
         node, room = self.look.home.node, {}
         for storage in (one for one in self.look.home.listed if (node, one) in found.inactive):
             with suppress(ClusterFailed):
-                room[node, storage] = await read_room(partial(run_on, self.admin, node), storage)
+                room[node, storage] = await read_free_space(partial(run_on, self.admin, node), storage)
         return evolve(found, room={**found.room, **room}, inactive=found.inactive.difference(room))
 
     def _placed(

@@ -202,7 +202,7 @@ class Aftermath(RecoveryReader):
             path = self._directory_of(place, location.share)
             is_file = path.startswith("/") and not path.startswith("/dev/")
             return is_file and await self.is_remote([self.node], path)
-        if not storage.is_shared or not storage.is_only_marked or storage.base:
+        if not storage.is_shared or not storage.needs_shared_flag or storage.base:
             return storage.is_shared
         survivors = evolve(self, view=ClusterView.of(self.death.afterwards))
         found, _ = await survivors._look_on_shared(storage, Volume("", place, 0, shared=True))

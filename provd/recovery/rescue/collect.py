@@ -28,7 +28,7 @@ from provd.proxmox.read.capacity import read_capacities
 from provd.proxmox.read.guest_config import is_true
 from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, each, run_on
-from provd.proxmox.read.resources import Inactive, Offers, read_offers, read_room
+from provd.proxmox.read.resources import Inactive, Offers, read_free_space, read_offers
 from provd.recovery.replace.corosync_key import read_conf
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 from provd.store import operations
@@ -170,7 +170,7 @@ class RescueReader:
 
 async def _room_if_active(run: remains.Run, storage: str) -> int | None:
     try:
-        return await read_room(run, storage)
+        return await read_free_space(run, storage)
     except Inactive:
         return None
 

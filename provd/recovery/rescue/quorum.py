@@ -50,7 +50,8 @@ def _by_hand(name: str, cluster: Cluster) -> str:
     return (
         f"Bring {listed(others) or 'more votes'} back. {MAY_STAY_OFF}. "
         "If the votes cannot come back, switch "
-        f"{listed(cluster.offline)} off, run `{regain_quorum_command(cluster)}` on a node that runs, and start the "
+        f"{listed(cluster.offline)} off, run `{regain_quorum_command(cluster)}` on a node that runs, "
+        "and start the "
         "rescue again. HA may then start guests of the offline nodes. Read `provd manual rescue` first."
     )
 

@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.activity import Event
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.roles import Role
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 TOKEN_COLUMNS = "id, name, role, created_at, expires_at, last_used_at, revoked_at"  # noqa: S105  # no token
@@ -227,6 +227,6 @@ def _session(row: sqlite3.Row) -> Session:
         user=User(name=row["user"], role=Role(row["role"]), account=row["account"]),
         address=row["address"],
         browser=row["browser"],
-        created_at=moment(row["created_at"]),
-        last_seen_at=moment(row["last_seen_at"]),
+        created_at=parse_timestamp(row["created_at"]),
+        last_seen_at=parse_timestamp(row["last_seen_at"]),
     )

@@ -8,7 +8,7 @@ from typing import Any
 
 from attrs import asdict, evolve, frozen
 
-from provd.store.database import Db, optional_moment, timestamp
+from provd.store.database import Db, parse_optional_timestamp, timestamp
 from provd.store.rows import from_row
 
 _TIMES = ("keyed_at", "named_at", "tried_at", "recovered_at", "known_until")
@@ -75,7 +75,7 @@ def state(db: Db) -> State:
     """Return the settings and the status of provd's backups of itself."""
     row = dict(db.execute("SELECT * FROM recovery").fetchone())
     del row["id"], row["notified"]  # Only release 0.6 has used `notified`.
-    row |= {name: optional_moment(row[name]) for name in _TIMES}
+    row |= {name: parse_optional_timestamp(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
     return State(**row | {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])})
 

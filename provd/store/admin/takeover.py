@@ -46,7 +46,7 @@ def keep(db: Db, kept: Kept) -> None:
             )
 
 
-def stand_still(db: Db, reason: str) -> list[Operation]:
+def pause_everything(db: Db, reason: str) -> list[Operation]:
     """Pause the rollout and all operations, cancel one-time PXE boots, and reset the node readings.
 
     Return the active operations.

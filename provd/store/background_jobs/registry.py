@@ -98,12 +98,10 @@ class JobRegistry:
     def standings(self) -> list[JobStatus]:
         """Return the status of every job for each of its subjects."""
         return [
-            status
-            for scheduled in self.scheduled_jobs.values()
-            for status in self.standings_of(scheduled.job)
+            status for scheduled in self.scheduled_jobs.values() for status in self.statuses_of(scheduled.job)
         ]
 
-    def standings_of(self, job: BackgroundJob) -> list[JobStatus]:
+    def statuses_of(self, job: BackgroundJob) -> list[JobStatus]:
         """Return the status of a job for each of its subjects.
 
         This also updates the records of new, late and former subjects, so the answer depends on no other

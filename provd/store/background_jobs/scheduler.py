@@ -19,7 +19,7 @@ from provd.store.host_changes import Fleet
 LONGEST_SLEEP = 600.0
 """The most seconds between two searches for due subjects, because nothing signals a jump of the clock."""
 SHORTEST_PAUSE = 5.0
-TURN_SECONDS = 60.0
+SLOT_SECONDS = 60.0
 """After this time, an attempt no longer keeps other subjects waiting."""
 
 
@@ -54,11 +54,11 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
         waiting.cancel()
 
     async def take_turn(subject: str) -> None:
-        """Start an attempt when a slot is free, and hold the slot until it ends or `TURN_SECONDS` pass."""
+        """Start an attempt when a slot is free, and hold the slot until it ends or `SLOT_SECONDS` pass."""
         async with slots:
             ended = trio.Event()
             nursery.start_soon(attempt, subject, ended)
-            with trio.move_on_after(TURN_SECONDS):
+            with trio.move_on_after(SLOT_SECONDS):
                 await ended.wait()
 
     async with trio.open_nursery() as nursery:
@@ -66,7 +66,7 @@ async def run_background_job(fleet: Fleet, scheduled_job: ScheduledJob) -> None:
             await _pause(fleet, scheduled_job)
         while True:
             changed, sleep = fleet.change_signal.next(), LONGEST_SLEEP
-            for status in fleet.background_jobs.standings_of(job):
+            for status in fleet.background_jobs.statuses_of(job):
                 if status.deferral or status.subject in running:
                     continue
                 remaining = due_in(job, status.record, now()).total_seconds()

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.domain.baremetal.hardware import Hardware, differences
 from provd.domain.hosts import HostId
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_json, to_json
 
 HISTORY_KEPT = 20
@@ -27,7 +27,7 @@ def get(db: Db, host_id: HostId) -> Reported | None:
     row = db.execute("SELECT report, reported_at FROM hardware WHERE host_id = ?", (host_id,)).fetchone()
     if row is None:
         return None
-    return Reported(from_json(row["report"], Hardware), moment(row["reported_at"]))
+    return Reported(from_json(row["report"], Hardware), parse_timestamp(row["reported_at"]))
 
 
 def keep(db: Db, host_id: HostId, hardware: Hardware, at: datetime) -> None:
@@ -62,8 +62,8 @@ def history(db: Db, host_id: HostId) -> list[Entry]:
     return [
         Entry(
             hardware=from_json(row["report"], Hardware),
-            first_at=moment(row["first_at"]),
-            last_at=moment(row["last_at"]),
+            first_at=parse_timestamp(row["first_at"]),
+            last_at=parse_timestamp(row["last_at"]),
         )
         for row in rows
     ]

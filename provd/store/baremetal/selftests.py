@@ -6,7 +6,7 @@ from datetime import datetime
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId, Mac, OperationId
 from provd.domain.provisioning.selftest import Proof, Selftest, SelftestRecord
-from provd.store.database import Db, optional_moment, timestamp
+from provd.store.database import Db, parse_optional_timestamp, timestamp
 from provd.store.json_columns import from_json, to_json
 
 
@@ -73,7 +73,7 @@ def set_ended(db: Db, operation_id: OperationId) -> None:
     db.execute("UPDATE selftests SET has_ended = 1 WHERE operation_id = ?", (operation_id,))
 
 
-def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
+def set_cleanup_result(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
     """Record whether the test's virtual machine is gone, or why not, and clear `keep_until`."""
     query = "UPDATE selftests SET is_gone = ?, note = ?, keep_until = NULL WHERE operation_id = ?"
     db.execute(query, (is_gone, note, operation_id))
@@ -84,7 +84,7 @@ def _record(row: sqlite3.Row) -> SelftestRecord:
         operation_id=OperationId(row["operation_id"]),
         test=from_json(row["test"], Selftest),
         proof=from_json(row["proof"], Proof) if row["proof"] else None,
-        keep_until=optional_moment(row["keep_until"]),
+        keep_until=parse_optional_timestamp(row["keep_until"]),
         is_gone=bool(row["is_gone"]),
         note=row["note"],
         has_ended=bool(row["has_ended"]),

@@ -13,7 +13,7 @@ _IN_LATEST_ROLLOUT = "host_id = ? AND renewal_id = (SELECT max(id) FROM renewals
 
 def put(db: Db, operation_id: OperationId, host: Host) -> None:
     """Store the present certificate, SSH host keys and guests of the host's node for an operation."""
-    db.execute("INSERT INTO baselines VALUES (?, ?)", (operation_id, _present(db, host)))
+    db.execute("INSERT INTO baselines VALUES (?, ?)", (operation_id, _current_baseline_json(db, host)))
 
 
 def of(db: Db, operation_id: OperationId) -> Baseline:
@@ -25,7 +25,8 @@ def of(db: Db, operation_id: OperationId) -> Baseline:
 def put_for_rollout(db: Db, host: Host) -> None:
     """Store the present certificate, SSH host keys and guests of the host's node for the latest rollout."""
     db.execute(
-        f"UPDATE renewal_hosts SET baseline = ? WHERE {_IN_LATEST_ROLLOUT}", (_present(db, host), host.id)
+        f"UPDATE renewal_hosts SET baseline = ? WHERE {_IN_LATEST_ROLLOUT}",
+        (_current_baseline_json(db, host), host.id),
     )
 
 
@@ -44,7 +45,7 @@ def of_rollout(db: Db, host_id: HostId) -> Baseline:
     return from_plain_json(row[0], Baseline) if row is not None else Baseline()
 
 
-def _present(db: Db, host: Host) -> str:
+def _current_baseline_json(db: Db, host: Host) -> str:
     """Return the JSON of the node's baseline from the database, or `{}` if the host is no known node.
 
     The checks have just read the cluster, so the stored data is current.

@@ -11,7 +11,7 @@ from attrs import frozen
 from provd.domain.hosts import OperationId
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Stage
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.rows import from_row
 
 CLUSTER = "cluster"
@@ -143,7 +143,7 @@ def lock_holder(db: Db) -> LockHolder | None:
     return LockHolder(
         operation_id=OperationId(row["operation_id"]),
         hostname=row["hostname"],
-        since=moment(row["taken_at"]),
+        since=parse_timestamp(row["taken_at"]),
     )
 
 

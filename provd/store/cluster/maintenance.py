@@ -30,7 +30,7 @@ def waits_for_hardware(db: Db, host_id: HostId) -> bool:
     return move.WAITS in unfinished_steps.steps(db, host_id) and hosts.get(db, host_id).state in states
 
 
-def closed(db: Db) -> frozenset[str]:
+def closed_to_guests(db: Db) -> frozenset[str]:
     """Return the nodes that take no guests, because their maintenance has not ended.
 
     HA only knows of them if it has a service.

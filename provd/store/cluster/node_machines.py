@@ -10,7 +10,7 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import NodeMachine, Recognized, recognize
 from provd.domain.hosts import Host
 from provd.store.baremetal import identities
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_json, to_json
 
 
@@ -22,7 +22,7 @@ def everyone(db: Db) -> list[NodeMachine]:
             cluster=row["cluster"],
             addresses=tuple(json.loads(row["addresses"])),
             machine=from_json(row["machine"], Identity),
-            read_at=moment(row["read_at"]) if row["read_at"] is not None else None,
+            read_at=parse_timestamp(row["read_at"]) if row["read_at"] is not None else None,
             former=bool(row["former"]),
         )
         for row in db.execute("SELECT * FROM member_machines ORDER BY rowid")
@@ -91,7 +91,7 @@ def as_listed(db: Db, cluster: Cluster) -> list[NodeMachine]:
     return machines if cluster.quorate else [*machines, *ours.values()]
 
 
-def retire(db: Db) -> None:
+def mark_all_former(db: Db) -> None:
     """Mark all machines as former nodes, because provd no longer manages their cluster."""
     db.execute("UPDATE member_machines SET former = 1")
 

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from attrs import frozen
 
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 
 
 @frozen(kw_only=True)
@@ -30,7 +30,7 @@ def everyone(db: Db) -> tuple[KnownNode, ...]:
             address=row["address"],
             fingerprint=row["fingerprint"],
             ssh_host_keys=tuple(json.loads(row["ssh_host_keys"])),
-            seen_at=moment(row["seen_at"]),
+            seen_at=parse_timestamp(row["seen_at"]),
         )
         for row in rows
     )

@@ -9,7 +9,7 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.hosts import HostId, OperationId
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.operations import SealedKey
 
 
@@ -44,7 +44,7 @@ def of(db: Db, host_id: HostId, at: datetime) -> Retry | None:
     return Retry(
         operation_id=OperationId(row["operation_id"]),
         key=SealedKey(public_line=row["public_key"], sealed=row["sealed_key"]),
-        expires_at=moment(row["expires_at"]),
+        expires_at=parse_timestamp(row["expires_at"]),
     )
 
 

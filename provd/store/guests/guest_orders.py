@@ -7,7 +7,7 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.guests.guest_orders import Finding, GuestOrders, GuestTask
 from provd.domain.hosts import HostId, OperationId
 from provd.store import operations, unfinished_steps
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_json, to_json
 
 
@@ -18,7 +18,7 @@ def of(db: Db, host_id: HostId, vmid: int | None = None) -> list[GuestTask]:
         GuestTask(
             vmid=row["vmid"],
             finding=from_json(row["finding"], Finding),
-            checked_at=moment(row["checked_at"]),
+            checked_at=parse_timestamp(row["checked_at"]),
             came_without=tuple(row["came_without"].split()),
             is_provisional=bool(row["provisional"]),
         )

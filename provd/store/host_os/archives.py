@@ -13,7 +13,7 @@ from provd.domain.cluster.config_backup import Archive
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
-from provd.store.database import Db, Store, explain, migrate, moment, timestamp
+from provd.store.database import Db, Store, explain, migrate, parse_timestamp, timestamp
 
 SCHEMA = """\
 CREATE TABLE chunks (id BLOB PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
@@ -91,10 +91,10 @@ def everything(db: Db) -> list[Archive]:
         Archive(
             id=row["id"],
             host_id=row["host_id"],
-            registered_at=moment(row["registered_at"]),
+            registered_at=parse_timestamp(row["registered_at"]),
             operation_id=row["operation_id"],
-            started_at=moment(row["started_at"]),
-            taken_at=moment(row["taken_at"]),
+            started_at=parse_timestamp(row["started_at"]),
+            taken_at=parse_timestamp(row["taken_at"]),
             tree=row["tree_id"],
             files=row["files"],
             size=row["size"],

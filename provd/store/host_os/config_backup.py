@@ -10,7 +10,7 @@ from provd.domain.cluster.config_backup import CONFIG_BACKUP_JOB, ConfigBackup, 
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.store.background_jobs import records
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import from_plain_json, to_plain_json
 
 KEPT = 5
@@ -221,7 +221,7 @@ def _backup_from_row(row: sqlite3.Row) -> ConfigBackup:
     return ConfigBackup(
         id=row["id"],
         operation_id=row["operation_id"],
-        taken_at=moment(row["taken_at"]),
+        taken_at=parse_timestamp(row["taken_at"]),
         facts=from_plain_json(row["facts"], NodeFacts),
         has_archive=bool(row["has_files"]),
         pinned=bool(row["pinned"]),

@@ -6,7 +6,7 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.alarms import Alarm
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
 from provd.store.json_columns import from_plain_json, to_plain_json
 
 
@@ -32,7 +32,7 @@ def progress(db: Db) -> dict[str, Progress]:
         row["target"]: Progress(
             target=row["target"],
             last_id=row["last_id"],
-            delivered_at=optional_moment(row["delivered_at"]),
+            delivered_at=parse_optional_timestamp(row["delivered_at"]),
             error=row["error"],
             topics=frozenset(row["topics"].split()),
             is_behind=bool(row["is_behind"]),
@@ -73,7 +73,7 @@ def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
 
 def waiting(db: Db) -> Mapping[str, datetime]:
     """Return since when each alert has been waiting for the end of its grace period."""
-    return {row["id"]: moment(row["since"]) for row in db.execute("SELECT * FROM waiting_alarms")}
+    return {row["id"]: parse_timestamp(row["since"]) for row in db.execute("SELECT * FROM waiting_alarms")}
 
 
 def replace_waiting(db: Db, since: Mapping[str, datetime]) -> None:

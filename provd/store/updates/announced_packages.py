@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from datetime import datetime
 
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 
 
 def everything(db: Db) -> frozenset[str]:
@@ -13,7 +13,7 @@ def everything(db: Db) -> frozenset[str]:
 def last_time(db: Db) -> datetime | None:
     """Return when provd last announced a new package, or None."""
     row = db.execute("SELECT at FROM announced_packages ORDER BY id DESC LIMIT 1").fetchone()
-    return moment(row["at"]) if row is not None else None
+    return parse_timestamp(row["at"]) if row is not None else None
 
 
 def add(db: Db, packages: Iterable[str], at: datetime) -> None:

@@ -16,7 +16,7 @@ from provd.domain.operations import Kind, Outcome
 from provd.domain.updates.results import Attempt, History, RunState, UpdateRun
 from provd.domain.updates.schedule import NOT_STARTED, STARTED_BY, RunResult
 from provd.store import operations
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
 from provd.store.updates import results as update_results
 
 _ROLLOUTS = """
@@ -121,8 +121,8 @@ def _window(row: sqlite3.Row) -> UpdateRun:
         state=RunState.SKIPPED if row["result"] == RunResult.NOT_STARTED else RunState.UP_TO_DATE,
         started_by=STARTED_BY,
         is_scheduled=True,
-        started_at=moment(row["started_at"]),
-        ended_at=moment(row["started_at"]),
+        started_at=parse_timestamp(row["started_at"]),
+        ended_at=parse_timestamp(row["started_at"]),
         reason=row["message"].removeprefix(f"{NOT_STARTED}: "),
     )
 
@@ -147,7 +147,7 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, 
     last = {attempt.operation.hostname: attempt.operation for attempt in attempts}.values()
     reached = {operation.hostname for operation in last}
     waiting = tuple(name for name in nodes if name not in reached)
-    ended_at, reason = optional_moment(row["ended_at"]), ""
+    ended_at, reason = parse_optional_timestamp(row["ended_at"]), ""
     if ended_at is None or any(operation.active for operation in last):
         state = RunState.PAUSED if row["paused"] else RunState.RUNNING
         reason, ended_at = row["paused"], None
@@ -173,7 +173,7 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, 
         state=state,
         started_by=row["started_by"],
         is_scheduled=row["closes_at"] is not None,
-        started_at=moment(row["started_at"]),
+        started_at=parse_timestamp(row["started_at"]),
         ended_at=ended_at,
         reason=reason,
         attempts=tuple(attempts),

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.updates.packages import Running, UpdateReport, Updates
-from provd.store.database import Db, moment, timestamp
+from provd.store.database import Db, parse_timestamp, timestamp
 from provd.store.json_columns import PLAIN, from_plain_json, to_plain_json
 
 INSTALL_STEP = "install_updates"
@@ -48,7 +48,7 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     if not isinstance(document, str):
         document["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
-        at=moment(row["asked_at"]),
+        at=parse_timestamp(row["asked_at"]),
         updates=document if isinstance(document, str) else PLAIN.structure(document, Updates),
         hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )

@@ -14,7 +14,7 @@ from provd.domain.provisioning.restore import Restore
 from provd.domain.updates.rollout import ROLLOUT_KINDS, Pause, Rollout, RolloutNode, Window
 from provd.store import hosts, operations, steps, unfinished_steps
 from provd.store.cluster import baselines
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, parse_optional_timestamp, parse_timestamp, timestamp
 from provd.store.json_columns import set_from_json, set_to_json
 from provd.store.updates import pending
 
@@ -89,22 +89,22 @@ def latest(db: Db) -> Rollout | None:
     return Rollout(
         kind=Kind(row["kind"]),
         started_by=row["started_by"],
-        started_at=moment(row["started_at"]),
-        ended_at=optional_moment(row["ended_at"]),
+        started_at=parse_timestamp(row["started_at"]),
+        ended_at=parse_optional_timestamp(row["ended_at"]),
         restart_guests=bool(row["restart_guests"]),
         restart_hosts=bool(row["restart_hosts"]),
         shut_down_guests=bool(row["shut_down_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
-        closes_at=optional_moment(row["closes_at"]),
+        closes_at=parse_optional_timestamp(row["closes_at"]),
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
         accepted_troubles=set_from_json(row["accepted_troubles"]) or frozenset(),
-        turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
+        turns=tuple(_rollout_nodes(db, row["id"], Kind(row["kind"]))),
     )
 
 
-def _turns(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
+def _rollout_nodes(db: Db, rollout_id: int, kind: Kind) -> list[RolloutNode]:
     """Return the hosts of a rollout in order, each with its last attempt and that attempt's failed steps."""
     rows = db.execute(
         """WITH attempts AS (

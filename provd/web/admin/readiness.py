@@ -328,7 +328,7 @@ def vital_jobs(parts: Parts) -> Check | None:
     """It does not use the concerns, because their failure can be the cause."""
     background_jobs = parts.fleet.background_jobs
     for job in (one.job for one in background_jobs.scheduled_jobs.values() if one.job.is_vital):
-        for one in background_jobs.standings_of(job):
+        for one in background_jobs.statuses_of(job):
             if one.verdict is Verdict.OVERDUE:
                 return vital_check(one)
     return None

@@ -140,7 +140,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 def cluster_view(parts: Parts) -> ClusterView:
     watch = parts.monitoring.cluster_monitor
     view = snapshot_view(watch.last, parts.proxmox.connection.remembered())
-    closed = parts.store.read(maintenance.closed)  # HA does not know them while it has no services.
+    closed = parts.store.read(maintenance.closed_to_guests)  # HA does not know them while it has no services.
     for member in view["members"]:
         member["maintenance"] = member["name"].lower() in closed or member["maintenance"]
     return {

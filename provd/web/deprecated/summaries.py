@@ -50,7 +50,7 @@ def host_standing(parts: Parts, host: Host) -> View:
 
 def operation_standing(parts: Parts, operation: Operation) -> View:
     found = progress(parts, operation)
-    _, first_line = parts.store.read(lambda db: activity.extent(db, operation.id))
+    _, first_line = parts.store.read(lambda db: activity.count_and_first_id(db, operation.id))
     steps = [
         {
             **step,

@@ -160,7 +160,7 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
 
 
 def log(db: Db, operation: Operation) -> Iterator[str]:
-    count, _ = activity.extent(db, operation.id)
+    count, _ = activity.count_and_first_id(db, operation.id)
     if count > MOST_LINES:
         yield f"The last {MOST_LINES} of {count} lines. `provd operation log {operation.id}` prints all."
     for line in reversed(activity.latest(db, MOST_LINES, operation_id=operation.id)):

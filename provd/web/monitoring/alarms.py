@@ -3,7 +3,7 @@
 from functools import partial
 
 from provd.domain.activity import NewActivity
-from provd.store.background import contained
+from provd.store.background import reporting_errors
 from provd.web.daemon_parts import Parts
 from provd.web.monitoring import heartbeat
 from provd.web.monitoring.health import alerts_of
@@ -16,6 +16,6 @@ def connect_alarms(parts: Parts) -> None:
 
 def _standing(parts: Parts) -> list[NewActivity]:
     concerns = []
-    with contained(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
+    with reporting_errors(parts.fleet, "the search for problems"):  # The known ones are delivered anyway.
         concerns = alerts_of(parts)
     return [*parts.monitoring.node_watch.standing(), *parts.monitoring.alerting.standing(concerns)]

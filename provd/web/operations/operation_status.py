@@ -43,7 +43,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     """`retry` is what can be tried again: `rejoin`, `Traits.again` or None."""
     read = parts.store.read
     host = _host_of(parts, operation)
-    lines = read(lambda db: activity.turning_points(db, operation.id))
+    lines = read(lambda db: activity.state_change_rows(db, operation.id))
     profile = read(lambda db: profile_steps.of(db, operation.id))
     wipe = read(lambda db: wipes.find(db, operation.id))
     old = read(lambda db: config_backup.taken_by(db, operation.id))
@@ -204,8 +204,8 @@ def _ended_in(lines: Sequence[Activity]) -> State | None:
 def _evidence(parts: Parts, operation: Operation) -> Sequence[Activity]:
     if operation.active or operation.outcome is Outcome.DONE:
         return []
-    warned = parts.store.read(lambda db: activity.troubles(db, operation.id, EVIDENCE))
-    return warned or parts.store.read(lambda db: activity.seen_last(db, operation.id))
+    warned = parts.store.read(lambda db: activity.warnings_and_errors(db, operation.id, EVIDENCE))
+    return warned or parts.store.read(lambda db: activity.last_row_before_end(db, operation.id))
 
 
 def _again(parts: Parts, operation: Operation) -> Traits:

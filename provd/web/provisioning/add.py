@@ -144,7 +144,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             host=host,
             operation=current[0] if current else None,
             inspection=inspection_view(parts, host, *current) if current else None,
-            troubles=parts.store.read(lambda db: activity.troubles(db, current[0].id, 3)) if current else (),
+            troubles=parts.store.read(lambda db: activity.warnings_and_errors(db, current[0].id, 3))
+            if current
+            else (),
             has_booted=bool(current and _has_booted(parts, host, current[0])),
             has_power=bool(parts.baremetal.power.drivers(host)),
             untested=list(Untested),

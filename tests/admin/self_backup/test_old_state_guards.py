@@ -50,7 +50,7 @@ async def test_an_added_node_may_have_joined(
 
 async def test_the_pause_by_a_restore_is_remembered(parts, about_to_join):
     assert not about_to_join.was_paused
-    await parts.store.write(lambda db: takeover.stand_still(db, "a restore"))
+    await parts.store.write(lambda db: takeover.pause_everything(db, "a restore"))
     assert about_to_join.was_paused
 
 

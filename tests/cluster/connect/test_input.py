@@ -9,7 +9,7 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.text.secrets import Secret
 from provd.proxmox.api.client import Ticket
-from provd.proxmox.read.management_nic import management_card
+from provd.proxmox.read.management_nic import find_management_nic
 
 
 @pytest.mark.parametrize(
@@ -103,5 +103,5 @@ STORAGE = {"iface": "vmbr1", "bridge_ports": "eno1", "address": "10.9.0.1"}
     ],
 )
 def test_the_management_card_is_the_one_below_the_gateway(interfaces, name):
-    card = management_card([STORAGE, *interfaces], CARDS, "10.0.0.1")
+    card = find_management_nic([STORAGE, *interfaces], CARDS, "10.0.0.1")
     assert (card and card.name) == name

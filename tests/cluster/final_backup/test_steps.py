@@ -86,7 +86,7 @@ async def test_a_failed_listing_is_no_erased_volume(context, db, monkeypatch, in
     context.host_id, context.fleet.store.read = host.id, lambda read: read(db)
     context.saved[100] = evolve(context.saved[100], backed_up_in="2-20260101030000")
     context.answers.read_volumes.side_effect = [ClusterFailed("timeout"), {VOLUME}]
-    monkeypatch.setattr(resources, "read_room", AsyncMock(side_effect=[room]))
+    monkeypatch.setattr(resources, "read_free_space", AsyncMock(side_effect=[room]))
     if installed_in in (2, 3) and isinstance(room, resources.Inactive):
         assert await back_up.BACK_UP_GUESTS.do(context) == "nas:first"
         return

@@ -67,7 +67,7 @@ class Member:
 
     def is_due(self):
         background_jobs = self.parts.fleet.background_jobs
-        [one] = background_jobs.standings_of(CONFIG_BACKUP_JOB)
+        [one] = background_jobs.statuses_of(CONFIG_BACKUP_JOB)
         is_wanted = background_jobs.scheduled_jobs[CONFIG_BACKUP_JOB.name].is_wanted(one.subject, one.record)
         return not one.deferral and (is_wanted or not due_in(CONFIG_BACKUP_JOB, one.record, now()))
 

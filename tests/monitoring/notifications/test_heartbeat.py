@@ -49,7 +49,7 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
     with service.up():
         async with open_parts(config, {}) as parts:
             background_jobs, client = parts.fleet.background_jobs, create_app(parts).test_client()
-            assert background_jobs.standings_of(HEARTBEAT) == []
+            assert background_jobs.statuses_of(HEARTBEAT) == []
             with pytest.raises(Invalid):
                 await parts.admin.settings.change({"heartbeat.url": "t0ken"}, by="anna")
             origin = f"http://127.0.0.1:{service.port}"
@@ -59,7 +59,7 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
             )
             assert (await client.post("/api/heartbeat/test", json={})).status_code == 204
             assert (await service.received()).path == PUSH
-            assert background_jobs.standings_of(HEARTBEAT)[0].record.succeeded_at is not None
+            assert background_jobs.statuses_of(HEARTBEAT)[0].record.succeeded_at is not None
 
             for path in ("/settings", "/api/settings", "/api/settings/export?file=provisioning.yaml"):
                 text = await (await client.get(path)).get_data(True)
@@ -73,7 +73,7 @@ async def test_it_is_secret_and_stops_when_provd_cannot_raise_an_alarm(
                     yesterday.setattr(
                         "provd.store.background_jobs.registry.now", lambda: now() - timedelta(days=1)
                     )
-                    background_jobs.standings_of(job)
+                    background_jobs.statuses_of(job)
                 with pytest.raises(Conflict):
                     await beat(parts)
                 await background_jobs.report(job, subject)

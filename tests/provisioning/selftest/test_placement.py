@@ -11,7 +11,7 @@ from deploy.lab.machine.kernel_view import SECURE_BOOT
 from deploy.lab.machine.root_directory import write_file
 from provd.domain.errors import ClusterFailed
 from provd.host_os.apt.replies import named_facts
-from provd.provisioning.selftest.node import Firmware, Storage, offer_command, parse_offer
+from provd.provisioning.selftest.node import Firmware, StorageSpace, offer_command, parse_offer
 from provd.provisioning.selftest.placement import Candidate, Needs, best_placement, place_on
 from provd.system.ssh import Completed
 
@@ -134,7 +134,7 @@ def test_the_best_node_has_no_objection_and_the_most_memory(node):
             evolve(large, offer=evolve(good.offer, processor="aarch64")),
         ],
         "memory": [evolve(good, memory=7 * GIB), evolve(good, memory="no response")],
-        "storage": [evolve(large, offer=evolve(good.offer, storages=[Storage("local", GIB)]))],
+        "storage": [evolve(large, offer=evolve(good.offer, storages=[StorageSpace("local", GIB)]))],
     }
     for name, candidates in unfit.items():
         for one in candidates:

@@ -137,7 +137,7 @@ async def test_disarming_can_fail(node: FakeRoot) -> None:
 
 @pytest.mark.parametrize(
     ("command", "word"),
-    [(leave_commands.restart_command(MAC), "reboot"), (leave_commands.power_off_command(), "poweroff")],
+    [(leave_commands.pxe_reboot_command(MAC), "reboot"), (leave_commands.power_off_command(), "poweroff")],
 )
 async def test_a_restart_returns_first(node: FakeRoot, command: str, word: str) -> None:
     """The command returns at once. The machine restarts shortly after, once."""
@@ -155,7 +155,7 @@ async def test_the_next_boot_is_from_the_network(node: FakeRoot) -> None:
     """With the NIC that is registered, and PXE with IPv4."""
     node.program("efibootmgr", f"cat <<'END'\n{BOOT_ENTRIES}END")
     node.program("sleep", "exit 0")
-    assert (await node.run(leave_commands.restart_command(MAC))).exit_status == 0
+    assert (await node.run(leave_commands.pxe_reboot_command(MAC))).exit_status == 0
     assert node.calls()[:2] == ["efibootmgr -v", "efibootmgr -q -n 0005"]
 
 
@@ -185,7 +185,7 @@ async def copy_of(node: FakeRoot, said: str) -> dict[str, str]:
 async def test_removes_the_files_of_a_node_after_a_backup(node: FakeRoot) -> None:
     """Its directory and its key only. The backup has both and is readable by root only."""
     removed_node(node)
-    done = await node.run(leave_commands.tidy_command("pve3", "17"))
+    done = await node.run(leave_commands.clean_up_command("pve3", "17"))
     assert (done.stdout, done.exit_status) == ("copy /var/lib/pve-cluster/backup/provd-pve3-17.tar.gz\n", 0)
     assert node.read(KEYS) == OTHERS
     assert sorted(path.name for path in (node.root / NODES).iterdir()) == ["pve1", "pve33"]
@@ -202,9 +202,9 @@ async def test_removes_the_files_of_a_node_after_a_backup(node: FakeRoot) -> Non
 async def test_the_cleanup_is_idempotent(node: FakeRoot) -> None:
     """The second run prints nothing and keeps the first backup."""
     removed_node(node)
-    await twice(node, leave_commands.tidy_command("pve3", "17"))
-    assert await node.run(leave_commands.tidy_command("pve3", "17")) == await node.run(
-        leave_commands.tidy_command("stranger", "17")
+    await twice(node, leave_commands.clean_up_command("pve3", "17"))
+    assert await node.run(leave_commands.clean_up_command("pve3", "17")) == await node.run(
+        leave_commands.clean_up_command("stranger", "17")
     )
 
 
@@ -212,7 +212,7 @@ async def test_keeps_an_existing_backup(node: FakeRoot) -> None:
     """After an interruption it is more complete than a new one."""
     removed_node(node)
     copy = node.put("var/lib/pve-cluster/backup/provd-pve3-17.tar.gz", "the first one")
-    assert (await node.run(leave_commands.tidy_command("pve3", "17"))).exit_status == 0
+    assert (await node.run(leave_commands.clean_up_command("pve3", "17"))).exit_status == 0
     assert copy.read_text() == "the first one"
     assert not (node.root / NODES / "pve3").exists()
 
@@ -222,7 +222,7 @@ async def test_configurations_of_guests_are_never_removed(node: FakeRoot) -> Non
     removed_node(node)
     node.put(f"{NODES}/pve3/qemu-server/100.conf", "a machine")
     node.put(f"{NODES}/pve3/lxc/205.conf", "a container")
-    command = leave_commands.tidy_command("pve3", "17")
+    command = leave_commands.clean_up_command("pve3", "17")
     for _ in range(2):
         done = await node.run(command)
         assert done.exit_status == leave_commands.GUESTS_THERE
@@ -240,7 +240,7 @@ async def test_only_the_key_is_left(node: FakeRoot) -> None:
     for path in sorted((node.root / NODES / "pve3").rglob("*"), reverse=True):
         path.rmdir() if path.is_dir() else path.unlink()
     (node.root / NODES / "pve3").rmdir()
-    done = await node.run(leave_commands.tidy_command("pve3", "17"))
+    done = await node.run(leave_commands.clean_up_command("pve3", "17"))
     assert done.exit_status == 0
     assert list(await copy_of(node, done.stdout.strip())) == ["priv/authorized_keys"]
     assert node.read(KEYS) == OTHERS
@@ -251,7 +251,7 @@ async def test_removes_nothing_without_a_backup(node: FakeRoot) -> None:
     removed_node(node)
     before = node.files("run/", "var/")
     node.put("var/lib/pve-cluster/backup", "no directory")
-    assert (await node.run(leave_commands.tidy_command("pve3", "17"))).exit_status not in (
+    assert (await node.run(leave_commands.clean_up_command("pve3", "17"))).exit_status not in (
         0,
         leave_commands.GUESTS_THERE,
     )
@@ -284,8 +284,8 @@ async def test_runs_the_proxmox_tools(node: FakeRoot) -> None:
 NAMED: list[Callable[[str], str]] = [
     leave_commands.delnode_command,
     lambda name: leave_commands.maintenance_command(name, on=True),
-    lambda name: leave_commands.tidy_command(name, "17"),
-    lambda name: leave_commands.tidy_command("pve3", name),
+    lambda name: leave_commands.clean_up_command(name, "17"),
+    lambda name: leave_commands.clean_up_command("pve3", name),
 ]
 
 
@@ -326,5 +326,7 @@ async def test_a_node_that_comes_back_keeps_its_own_settings(node):
     removed_node(node)
     for name in ("host.fw", "pveproxy-ssl.key", "pve-ssl.key"):
         node.put(f"{NODES}/pve3/{name}", name)
-    assert (await node.run(leave_commands.tidy_command("pve3", "17", keep_settings=True))).exit_status == 0
+    assert (
+        await node.run(leave_commands.clean_up_command("pve3", "17", keep_settings=True))
+    ).exit_status == 0
     assert {path.name for path in (node.root / NODES / "pve3").iterdir()} == {"host.fw", "pveproxy-ssl.key"}

@@ -3,7 +3,7 @@
 import pytest
 
 from provd.domain.errors import ClusterFailed
-from provd.proxmox.read.nics import read_cards, read_cards_in_report
+from provd.proxmox.read.nics import read_nics, read_nics_in_report
 from proxmox.read.test_survey import answering
 
 CARD = {"iface": "eno1", "type": "eth", "exists": 1}
@@ -20,7 +20,7 @@ REPORT = """\
 
 async def macs(network, report):
     member = answering({"/nodes/a/network": network, "/nodes/a/report": report})
-    cards = await read_cards(member, "a") or await read_cards_in_report(member, "a")
+    cards = await read_nics(member, "a") or await read_nics_in_report(member, "a")
     return [str(card.mac) for card in cards]
 
 

@@ -13,7 +13,7 @@ from provd.proxmox.api.client import parse_status
 from provd.proxmox.read import affinity, migrations
 from provd.proxmox.read import survey_parse as survey
 from provd.proxmox.read.fencing import Fencing, read_fencing
-from provd.proxmox.read.nics import read_cards
+from provd.proxmox.read.nics import read_nics
 from provd.proxmox.read.versions import read_versions
 from provd.system.ssh import Completed
 
@@ -117,7 +117,7 @@ async def test_an_installed_package_needs_a_version(row):
 
 async def test_a_card_without_an_address_makes_all_unknown():
     cards = ({"type": "eth", "exists": 1, "iface": name} for name in ("enx020000000001", "eno1"))
-    assert await read_cards(member(*cards), "a") == ()
+    assert await read_nics(member(*cards), "a") == ()
 
 
 @pytest.mark.parametrize(

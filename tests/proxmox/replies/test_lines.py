@@ -18,7 +18,7 @@ from provd.host_os.restore.nics import read_nics
 from provd.host_os.running_services import parse_running
 from provd.monitoring.health.pools import parse_degraded
 from provd.provisioning.selftest.node import parse_offer
-from provd.proxmox.credentials.others import find_others
+from provd.proxmox.credentials.others import find_other_credentials
 from provd.proxmox.read import backups, guests
 from provd.proxmox.read.capacity import parse_capacity, read_capacities
 from provd.proxmox.read.risks import parse_risks
@@ -173,4 +173,4 @@ async def test_tokens_that_cannot_be_listed_are_not_absent(tmp_path):
     node.put("etc/pve/priv/authorized_keys", "")
     node.program("pveum", f"""[ "$2" = list ] && echo '[{{"userid":"{user}"}}]'""")
     with pytest.raises(ClusterFailed, match="tokens"):
-        await find_others(Mock(run=node.run), Mock(token=Mock(user=user)))
+        await find_other_credentials(Mock(run=node.run), Mock(token=Mock(user=user)))

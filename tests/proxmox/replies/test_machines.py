@@ -17,7 +17,7 @@ from provd.host_os.config_backup.unpackaged_files import DiskFile, Kind, stock
 from provd.host_os.restore import coverage
 from provd.host_os.restore.kernel.drivers import drivers
 from provd.provisioning.callbacks.wipe_reports import _after
-from provd.proxmox.read.management_nic import management_card
+from provd.proxmox.read.management_nic import find_management_nic
 from provd.store.database import now
 from provd.system.ssh import Completed
 
@@ -62,7 +62,7 @@ def test_the_management_card_is_not_guessed(gap, key, is_known):
     cards = [Link(f"eno{n}", Mac(f"02:00:00:00:00:0{n}")) for n in (1, 2)]
     bridge = {"iface": "vmbr0", "gateway": "10.0.0.1", "bridge_ports": "eno2", key: gap}
     rows = [{"iface": "eno1", "gateway": gap, "address": gap}, bridge]
-    assert management_card(rows, cards, "10.0.0.2") == (cards[1] if is_known else None)
+    assert find_management_nic(rows, cards, "10.0.0.2") == (cards[1] if is_known else None)
 
 
 def test_a_mount_without_a_source_still_hides_a_share():

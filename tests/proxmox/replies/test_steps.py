@@ -21,7 +21,7 @@ from provd.provisioning.hosts.import_nodes import NodeImporter
 from provd.provisioning.preflight.install_facts import InstallFactsReader
 from provd.provisioning.rebuild.steps import set_up
 from provd.proxmox.admin import ClusterAdmin
-from provd.proxmox.commands.leave import tidy_command
+from provd.proxmox.commands.leave import clean_up_command
 from provd.proxmox.read.machine import parse_machine
 from provd.proxmox.read.migrations import read_migrations
 from provd.proxmox.ssh import key_removal
@@ -120,7 +120,7 @@ async def test_the_clean_up_keeps_guests_that_it_cannot_list(tmp_path):
     node.put("etc/pve/priv/authorized_keys", "")
     guest = node.put("etc/pve/nodes/pve2/lxc/100.conf", "")
     node.program("ls", "exit 1")
-    assert ((await node.run(tidy_command("pve2", "1"))).exit_status, guest.exists()) == (1, True)
+    assert ((await node.run(clean_up_command("pve2", "1"))).exit_status, guest.exists()) == (1, True)
 
 
 async def test_files_that_were_not_compared_are_not_unchanged(tmp_path):

@@ -76,7 +76,7 @@ async def test_renders_the_end_of_a_long_log(parts: Parts) -> None:
     blocks = [one for tag, one in page.elements if tag == "ol" and one.get("class") == "block"]
     assert len(blocks) == operation_page.DRAWN / operation_page.BLOCK
     assert "data-full" not in blocks[-1]
-    count, first = parts.store.read(lambda db: activity.extent(db, OperationId(1)))
+    count, first = parts.store.read(lambda db: activity.count_and_first_id(db, OperationId(1)))
     assert f"{operation_page.DRAWN} of {count} lines" in page.text
     log = page.by_id("log")
     assert (log["data-first"], log["data-count"]) == (str(first), str(count))
@@ -263,7 +263,7 @@ async def test_downloads_the_whole_log(parts: Parts) -> None:
     assert ndjson.headers["Content-Disposition"] == 'attachment; filename="pve1-rebuild-2.ndjson"'
     lines = text.text.splitlines()
     rows = [json.loads(line) for line in ndjson.text.splitlines()]
-    count, _ = parts.store.read(lambda db: activity.extent(db, OperationId(2)))
+    count, _ = parts.store.read(lambda db: activity.count_and_first_id(db, OperationId(2)))
     assert len(rows) == len(lines) == count > 10_000
     assert [row["id"] for row in rows] == sorted({row["id"] for row in rows})
     assert {row["operation_id"] for row in rows} == {2}
@@ -308,7 +308,7 @@ async def test_downloads_contain_no_control_characters(parts: Parts) -> None:
     await host_in(parts, State.INSTALLING)
     await many_lines(parts, 1, "\x1b[31mred\nnext\u2028 ")
     text = await (await get(parts, "/api/operations/1/log.txt")).get_data(as_text=True)
-    count, _ = parts.store.read(lambda db: activity.extent(db, OperationId(1)))
+    count, _ = parts.store.read(lambda db: activity.count_and_first_id(db, OperationId(1)))
     assert "\x1b" not in text
     assert len(text.splitlines()) == count
     rows = (await (await get(parts, "/api/operations/1/log.ndjson")).get_data(as_text=True)).splitlines()
@@ -401,7 +401,7 @@ async def test_reads_the_stages_of_a_departure(parts: Parts) -> None:
         return operation
 
     operation = await parts.fleet.change(write)
-    found = parts.store.read(lambda db: activity.turning_points(db, operation.id))
+    found = parts.store.read(lambda db: activity.state_change_rows(db, operation.id))
     assert [line.event for line in found] == list(DEPARTURE_EVENTS)
 
 

@@ -130,7 +130,7 @@ def _without_moved(forecast: NodeForecast, homes: Mapping[int, str]) -> NodeFore
 
 
 def announcement(news: Sequence[Flaw]) -> str:
-    """Return the text of the notification about new flaws: the first `MAX_SENTENCES`, and where to read on."""
+    """Return the notification about new flaws: the first `MAX_SENTENCES`, and where to read on."""
     sentences = list(dict.fromkeys(flaw.sentence for flaw in news))
     more = [f"And {len(sentences) - MAX_SENTENCES} more."] if sentences[MAX_SENTENCES:] else []
     return " ".join([*sentences[:MAX_SENTENCES], *more, "`provd recovery check` shows the next steps."])

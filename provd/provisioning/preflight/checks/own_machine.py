@@ -18,7 +18,7 @@ def _afterwards() -> str:
     waits = "it waits until you resume the operation."
     if not run_marker.CONTAINER.exists():
         return f"Afterwards {waits}"
-    limit = duration(run_marker.LONGEST_ABSENCE)
+    limit = duration(run_marker.LONGEST_DOWNTIME)
     return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
 
 

@@ -149,7 +149,7 @@ def join_deadline(context: Context) -> Iterator[None]:
         with context.services[HostDeadlines].deadline(context.host_id, State.JOINING):
             yield
     except DeadlinePassed as exc:
-        last = context.store.read(lambda db: activity.seen_last(db, context.operation.id))
+        last = context.store.read(lambda db: activity.last_row_before_end(db, context.operation.id))
         seen = [f"seen last: {line.message}" for line in last]
         raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
 

@@ -19,7 +19,7 @@ from provd.operations.step import Step, Undo
 from provd.provisioning.preflight.last_check import LastCheck
 from provd.provisioning.rebuild.options import is_only_node
 from provd.provisioning.rebuild.steps.last_state import OFF_SECONDS, require_guests_off, save_last_state
-from provd.proxmox.commands.leave import restart_command
+from provd.proxmox.commands.leave import pxe_reboot_command
 from provd.store.cluster import departures
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -62,7 +62,7 @@ async def _restart(context: Context) -> None:
     if not await still_runs():
         return
     await require_guests_off(context)
-    await context.ask(restart_command(context.host.mac))
+    await context.ask(pxe_reboot_command(context.host.mac))
     await context.report(Event.HOST_RESTARTED, f"{context.node} was restarted, to boot from the network")
     with trio.move_on_after(OFF_SECONDS):
         pauses = Pauses(WATCH_SECONDS)
