@@ -27,8 +27,8 @@ from provd.store.database import parse_timestamp, timestamp
 
 T = TypeVar("T")
 
-PARSER = new_parser(strict=False)
-"""Checks stored values like the input of a machine: their types, and the length of texts and lists."""
+PARSER = new_parser(strict=False, stored=True)
+"""Checks the types of stored values, and the length of lists."""
 PARSER.register_structure_hook(Content, parse_content)
 PARSER.register_structure_hook(datetime, lambda text, _: parse_timestamp(text))
 

@@ -79,11 +79,11 @@ def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) ->
     """Return a cattrs converter that validates plain values and builds provd's types from them.
 
     With `strict`, unknown keys and empty texts are errors. Machines may send more than provd knows. A key
-    whose value is one of `not_given` counts as absent. With `stored`, an IPv6 address may have any zone,
-    because older versions saved it unchecked.
+    whose value is one of `not_given` counts as absent. With `stored`, a text may have any length, and an
+    IPv6 address any zone, because provd has saved them unchecked.
     """
     parser = cattrs.Converter(forbid_extra_keys=strict, detailed_validation=True)
-    text = written_text if strict else sent_text
+    text = written_text if strict else any_text if stored else sent_text
     check: Callable[[Any], Any] = (lambda value: value) if stored else check_zone
 
     def parse_text(value: object, kind: type[str]) -> str:
@@ -125,13 +125,19 @@ def written_text(value: object, *, prose: bool = False) -> str:
     return printable(value, prose=prose)
 
 
-def sent_text(value: object) -> str:
-    """Validate a text that a machine sent: a string of at most `MAX_TEXT` characters. Raises `Invalid`."""
+def any_text(value: object) -> str:
+    """Return the value if it is a string. Raises `Invalid` otherwise."""
     if not isinstance(value, str):
         raise Invalid("must be text")
-    if len(value) > MAX_TEXT:
-        raise Invalid(f"has {len(value)} characters; at most {MAX_TEXT} are allowed")
     return value
+
+
+def sent_text(value: object) -> str:
+    """Validate a text that a machine sent: a string of at most `MAX_TEXT` characters. Raises `Invalid`."""
+    text = any_text(value)
+    if len(text) > MAX_TEXT:
+        raise Invalid(f"has {len(text)} characters; at most {MAX_TEXT} are allowed")
+    return text
 
 
 def whole_number(value: object, _: object = int) -> int:
