@@ -25,7 +25,7 @@ from provd.web.updates.current_steps import current_steps
 from provd.web.updates.rollout import rollout_view
 
 MOST_HOSTS = 100
-"""In the form that creates a cluster."""
+"""The maximum number of hosts that the form for a new cluster offers."""
 
 
 class LockView(TypedDict):
@@ -64,8 +64,9 @@ class RenewableView(TypedDict):
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes of the page Cluster, and of the API that checks, creates and forgets the cluster."""
     routes = Blueprint("cluster", __name__)
-    watch = parts.monitoring.cluster_monitor
+    monitor = parts.monitoring.cluster_monitor
 
     @routes.get("/api/cluster")
     @endpoint
@@ -90,9 +91,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         """Erase hosts, install them and create a cluster with them."""
         if not dry_run:
             started = await parts.provisioning.cluster_creator.start(body, g.actor)
-            return Accepted({"operations": [operation_view(one) for one in started]})
-        found = await parts.provisioning.cluster_creator.check(body)
-        return checked_hosts(found, whole_cluster=body.name, verb="create")
+            return Accepted({"operations": [operation_view(operation) for operation in started]})
+        reports = await parts.provisioning.cluster_creator.check(body)
+        return checked_hosts(reports, whole_cluster=body.name, verb="create")
 
     @routes.delete("/api/cluster/create")
     @endpoint
@@ -106,7 +107,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         if parts.proxmox.access.is_connected and not g.visitor.role.includes(Role.ADMIN):
             abort(403, f"{g.actor} has the role {g.visitor.role}, but a connected cluster needs admin")
         await parts.provisioning.cluster_creator.forget(name, g.actor)
-        watch.last = None
+        monitor.last = None
 
     @routes.delete("/api/cluster/members/<name>")
     @endpoint
@@ -115,7 +116,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         await parts.proxmox.connection.known.forget(name)
 
     def candidates(db: Db) -> list[HostView]:
-        return [one.view(parts) for one in record_page(db, MOST_HOSTS)]
+        """Return the hosts that the form for a new cluster offers."""
+        return [record.view(parts) for record in record_page(db, MOST_HOSTS)]
 
     @routes.get("/cluster")
     async def show_page() -> Response:
@@ -138,19 +140,24 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def cluster_view(parts: Parts) -> ClusterView:
-    watch = parts.monitoring.cluster_monitor
-    view = snapshot_view(watch.last, parts.proxmox.connection.remembered())
+    """Return the last check of the cluster, with the holder of the membership lock.
+
+    A node also counts as in maintenance if provd has closed it to guests.
+    """
+    monitor = parts.monitoring.cluster_monitor
+    view = snapshot_view(monitor.last, parts.proxmox.connection.remembered())
     closed = parts.store.read(maintenance.closed_to_guests)  # HA does not know them while it has no services.
-    for member in view["members"]:
-        member["maintenance"] = member["name"].lower() in closed or member["maintenance"]
+    for node in view["members"]:
+        node["maintenance"] = node["name"].lower() in closed or node["maintenance"]
     return {
         **view,
         "lock": lock_view(parts.cluster.membership_lock.holder()),
-        "busy": watch.busy,
+        "busy": monitor.busy,
     }
 
 
 def planned_view(parts: Parts) -> PlannedView | None:
+    """Return the cluster that provd is to create, or None if none is planned or it exists already."""
     planned = parts.proxmox.access.created
     if planned is None or planned.exists:
         return None
@@ -163,9 +170,9 @@ def planned_view(parts: Parts) -> PlannedView | None:
 
 
 def renewable_views(parts: Parts) -> list[RenewableView]:
-    """The members of the cluster that are registered hosts."""
-    snapshot = parts.monitoring.cluster_monitor.last
-    cluster = snapshot.survey.cluster if snapshot is not None and snapshot.survey is not None else None
+    """Return the registered hosts that are nodes of the cluster, which a rollout can rebuild."""
+    last = parts.monitoring.cluster_monitor.last
+    cluster = last.survey.cluster if last is not None and last.survey is not None else None
     if cluster is None:
         return []
     known = [host for host in parts.store.read(hosts.everyone) if cluster.node(host.hostname) is not None]
@@ -176,6 +183,7 @@ def renewable_views(parts: Parts) -> list[RenewableView]:
 
 
 def lock_view(lock_holder: LockHolder | None) -> LockView | None:
+    """Return the view of the operation that holds the cluster's membership lock, or None if it is free."""
     if lock_holder is None:
         return None
     return {

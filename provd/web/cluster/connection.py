@@ -1,4 +1,4 @@
-"""Connects and disconnects an existing cluster, and imports its members."""
+"""The API that connects and disconnects an existing cluster, and imports its nodes."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -67,6 +67,7 @@ class DisconnectedView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that connect and disconnect an existing cluster, and import its nodes."""
     routes = Blueprint("cluster_connection", __name__, url_prefix="/api/cluster")
 
     @routes.post("/connection/fingerprint")
@@ -74,8 +75,8 @@ def blueprint(parts: Parts) -> Blueprint:
     async def read_node_fingerprint(body: AddressRequest) -> FingerprintView:
         """Read the fingerprint of a node's certificate, so that you can compare it before you connect."""
         address, fingerprint = await parts.cluster.connector.find(body.address)
-        found: FingerprintView = {"address": str(address), "fingerprint": fingerprint}
-        return {**found, "known": True} if parts.proxmox.access.is_configured(fingerprint) else found
+        view: FingerprintView = {"address": str(address), "fingerprint": fingerprint}
+        return {**view, "known": True} if parts.proxmox.access.is_configured(fingerprint) else view
 
     @routes.post("/connection")
     @endpoint
@@ -92,7 +93,7 @@ def blueprint(parts: Parts) -> Blueprint:
         except (ClusterFailed, Conflict) as exc:
             problem = str(exc)
         await parts.monitoring.node_watch.check_everything()
-        with suppress(ClusterFailed):  # The page Cluster shows that no member responds.
+        with suppress(ClusterFailed):  # The page Cluster shows that no node responds.
             await search.look()
         return Created(import_view(parts, skipped, problem))
 
@@ -117,16 +118,27 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> ImportView:
+    """Return the nodes of the cluster, each with the host as which it was imported, if any.
+
+    `skipped` has the reason for each node that was not imported. `problem` is why the nodes could not be
+    listed.
+    """
     known = {
-        one.hostname: one.id for one in parts.store.read(hosts.everyone) if one.state is not State.REGISTERED
+        host.hostname: host.id
+        for host in parts.store.read(hosts.everyone)
+        if host.state is not State.REGISTERED
     }
-    members = sorted(parts.store.read(node_machines.current), key=lambda one: one.name)
+    nodes = sorted(parts.store.read(node_machines.current), key=lambda node: node.name)
     created = parts.proxmox.access.created
     return {
-        "cluster": next((one.cluster for one in members), created.name if created else ""),
+        "cluster": next((node.cluster for node in nodes), created.name if created else ""),
         "members": [
-            {"name": one.name, "host_id": known.get(one.name.lower()), "problem": skipped.get(one.name, "")}
-            for one in members
+            {
+                "name": node.name,
+                "host_id": known.get(node.name.lower()),
+                "problem": skipped.get(node.name, ""),
+            }
+            for node in nodes
         ],
         "problem": problem,
         "other_copies": parts.admin.self_backup.copies.state.other_copies,
@@ -135,14 +147,14 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
 
 
 def connection_context(parts: Parts) -> Mapping[str, object]:
-    """For the templates `cluster/connect.html`, `import.html` and `disconnect.html`."""
-    members = (
+    """Return the variables for the templates `cluster/connect.html`, `import.html` and `disconnect.html`."""
+    nodes = (
         import_view(parts, parts.provisioning.node_importer.skipped)["members"]
         if parts.proxmox.access.exists
         else ()
     )
     return {
-        "missing_members": [one for one in members if one["host_id"] is None],
+        "missing_members": [node for node in nodes if node["host_id"] is None],
         "server_types": list(parts.server_types.current.values()),
         "default_server_type": default_server_type(parts.server_types),
         "lacks_access": not parts.proxmox.access.credentials.has_own_access,

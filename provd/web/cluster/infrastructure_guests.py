@@ -1,4 +1,4 @@
-"""The API of the guests that are servers. Its page is the cluster's."""
+"""The API for infrastructure guests, such as a gateway or a DNS server. The page Cluster shows them."""
 
 from collections.abc import Mapping, Sequence
 from typing import TypedDict
@@ -51,6 +51,7 @@ class ServerGuestList(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that list the infrastructure guests and let the owner correct their roles."""
     routes = Blueprint("servers", __name__, url_prefix="/api/cluster/servers")
 
     @routes.get("")
@@ -78,36 +79,37 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def servers_context(parts: Parts) -> Mapping[str, object]:
-    """For the template `cluster/servers.html`."""
+    """Return the variables for `cluster/servers.html`: infrastructure guests, all guests and roles."""
     guests = parts.store.read_cached(known_guests.everyone)
     return {"servers": servers_view(parts), "server_choices": guests, "server_roles": list(Role)}
 
 
 def servers_view(parts: Parts) -> ServerGuestList:
+    """Return the infrastructure guests with their roles, and the owner's corrections, for the API."""
     record = parts.proxmox.connection.servers
     return {
         "servers": [
             {
-                "vmid": one.vmid,
-                "name": one.name,
-                "role": one.role,
-                "address": one.address,
-                "storage": one.storage,
-                "path": one.path,
-                "proof": one.proof,
-                "reason": _REASONS[one.proof],
+                "vmid": guest.vmid,
+                "name": guest.name,
+                "role": guest.role,
+                "address": guest.address,
+                "storage": guest.storage,
+                "path": guest.path,
+                "proof": guest.proof,
+                "reason": _REASONS[guest.proof],
             }
-            for one in record.all
+            for guest in record.all
         ],
         "corrections": [
             {
-                "vmid": one.vmid,
-                "role": one.role,
-                "denied": one.is_denied,
-                "storage": one.storage,
-                "address": one.address,
+                "vmid": correction.vmid,
+                "role": correction.role,
+                "denied": correction.is_denied,
+                "storage": correction.storage,
+                "address": correction.address,
             }
-            for one in record.corrections
+            for correction in record.corrections
         ],
         "read_at": rfc3339(record.read_at) if record.read_at is not None else None,
     }

@@ -1,4 +1,4 @@
-"""The snapshots of a host."""
+"""The API for the configuration backups of a host, which it calls snapshots."""
 
 from collections.abc import Sequence
 from typing import TypedDict
@@ -50,26 +50,29 @@ class SavedSnapshotList(TypedDict):
 
 
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
+    """Return a host's configuration backups and archives, with the state of the backup job."""
     read = parts.store.read
     attempt = parts.fleet.background_jobs.record(CONFIG_BACKUP_JOB, host.hostname)
     paused = read(lambda db: parts.host_os.config_backups.obstacle(db, host))
     return {
         "snapshots": [
             {
-                "id": one.id,
-                "taken_at": rfc3339(one.taken_at),
-                "operation_id": one.operation_id,
-                "pinned": one.pinned,
-                "changes": one.changes or (),
-                "lost": one.lost,
-                "held": one.held,
-                "damaged": one.damaged,
-                "half_restored": one.facts.half_restored,
+                "id": backup.id,
+                "taken_at": rfc3339(backup.taken_at),
+                "operation_id": backup.operation_id,
+                "pinned": backup.pinned,
+                "changes": backup.changes or (),
+                "lost": backup.lost,
+                "held": backup.held,
+                "damaged": backup.damaged,
+                "half_restored": backup.facts.half_restored,
             }
-            for one in read(lambda db: snapshots.history(db, host.id))
+            for backup in read(lambda db: snapshots.history(db, host.id))
         ],
         "archives": [
-            one for one in sources_view(parts.host_os.saved_files, host)["sources"] if one["expires_at"]
+            source
+            for source in sources_view(parts.host_os.saved_files, host)["sources"]
+            if source["expires_at"]
         ],
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
         "error": attempt.error or None if attempt else None,
@@ -79,6 +82,7 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that list a host's configuration backups and take a new one."""
     api = Blueprint("snapshots", __name__, url_prefix="/api")
 
     @api.get("/hosts/<id:host_id>/snapshots")

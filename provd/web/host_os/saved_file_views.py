@@ -100,6 +100,7 @@ class SavedFileChanges(TypedDict):
 
 
 def source_view(saved: Saved) -> FileSourceView:
+    """Return the API view of an archive or a configuration backup."""
     archive = saved if isinstance(saved, Archive) else None
     return {
         "name": name_of(saved),
@@ -114,15 +115,20 @@ def source_view(saved: Saved) -> FileSourceView:
 
 
 def sources_view(files: SavedFiles, host: Host) -> FileSourceList:
+    """Return a host's archives and configuration backups.
+
+    If the archives cannot be listed, `error` says why.
+    """
     try:
         archives, error = files.archives(host), None
     except StoreError as exc:
         archives, error = [], str(exc)
-    found: list[Saved] = [*archives, *files.snapshots(host)]
-    return {"sources": [source_view(one) for one in found], "error": error}
+    everything: list[Saved] = [*archives, *files.snapshots(host)]
+    return {"sources": [source_view(saved) for saved in everything], "error": error}
 
 
 def file_view(item: Item) -> SavedFileView:
+    """Return the API view of a saved file, link or folder."""
     entry, path = item.entry, f"/{escaped(item.path)}"
     modified = datetime.fromtimestamp(entry.modified, UTC) if entry and entry.modified else None
     return {
@@ -148,20 +154,24 @@ async def listing_view(
     *,
     hints: bool = True,
 ) -> SavedFileListing:
-    found = await find(
+    """Return a saved file, or one page of a saved folder's entries: up to `limit`, after the name `after`.
+
+    `source` names the archive or configuration backup. The first page also lists other copies of the path.
+    """
+    listing = await find(
         files, sources(files, host, source), unescaped(path), unescaped(after), limit, hints=hints
     )
-    entry, entries = file_view(found.item), [file_view(one) for one in found.children]
+    entry, entries = file_view(listing.item), [file_view(child) for child in listing.children]
     following = None
-    if found.has_more:
-        query = {"source": name_of(found.saved), "path": entry["path"], "after": entries[-1]["name"]}
+    if listing.has_more:
+        query = {"source": name_of(listing.saved), "path": entry["path"], "after": entries[-1]["name"]}
         following = f"/api/hosts/{host.id}/files?{urlencode(query)}&limit={limit}"
-    others = [] if after else await other_copies(files, host, found)
+    others = [] if after else await other_copies(files, host, listing)
     return {
-        "source": source_view(found.saved),
+        "source": source_view(listing.saved),
         "entry": entry,
         "entries": entries,
-        "others": [{"source": source_view(one.saved), "entry": file_view(one.item)} for one in others],
+        "others": [{"source": source_view(other.saved), "entry": file_view(other.item)} for other in others],
         "next": following,
     }
 
@@ -169,6 +179,10 @@ async def listing_view(
 async def matches_view(
     files: SavedFiles, host: Host, name: str, source: str | None, limit: int
 ) -> FileMatchList:
+    """Search a host's archives and configuration backups for files with this name or pattern.
+
+    `source` limits the search. Sources that cannot be read are reported in `unread`.
+    """
     try:
         among, unread = sources(files, host, source), []
     except StoreError as exc:
@@ -179,6 +193,7 @@ async def matches_view(
 
 
 def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
+    """Return a search result: the path, the source that has it, and the link to its page."""
     query = urlencode({"source": name_of(saved), "path": path})
     return {"path": path, "source": source_view(saved), "href": f"/hosts/{host.id}/files?{query}"}
 
@@ -186,10 +201,11 @@ def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
 async def changes_view(
     files: SavedFiles, host: Host, path: str, source: str | None, against: str | None
 ) -> SavedFileChanges:
-    found = await changes(files, host, unescaped(path), source, against)
+    """Return the differences between two saved versions of a file: `against` (old) and `source` (new)."""
+    comparison = await changes(files, host, unescaped(path), source, against)
     return {
-        "source": source_view(found.new),
-        "against": source_view(found.old) if found.old else None,
-        "differences": found.differences,
-        "diff": found.diff,
+        "source": source_view(comparison.new),
+        "against": source_view(comparison.old) if comparison.old else None,
+        "differences": comparison.differences,
+        "diff": comparison.diff,
     }

@@ -1,4 +1,4 @@
-"""The API and the page for the files in the archives and snapshots of a host."""
+"""The API and the page for the files in the archives and configuration backups of a host."""
 
 import re
 from contextlib import suppress
@@ -29,6 +29,7 @@ from provd.web.rendering import Pages, wants_fragment
 
 PAGE_ROWS = 200
 OPEN_PAGES = 4
+"""The number of results that are cached for the refreshes of open pages."""
 
 FilePath = Annotated[str, "Such as `/opt/app/config.yml`, in the form in which it is listed."]
 Source = Annotated[
@@ -39,6 +40,7 @@ Source = Annotated[
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes that list, search, compare and download the saved files of a host, and their page."""
     routes = Blueprint("saved_files", __name__)
     recent: dict[str, dict[str, object]] = {}
     files = parts.host_os.saved_files
@@ -125,7 +127,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         # An open page asks after each change in provd, and an archive can have a million files.
         shown = recent.get(key) if wants_fragment() else None
         if shown is None:
-            shown = recent[key] = await _look_up(files, host, *asked)
+            shown = recent[key] = await _page_context(files, host, *asked)
             if len(recent) > OPEN_PAGES:
                 del recent[next(iter(recent))]
         return page.draw(host=host, kept=kept, **shown)
@@ -133,7 +135,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     return routes
 
 
-async def _look_up(
+async def _page_context(
     files: SavedFiles,
     host: Host,
     path: str | None,
@@ -141,6 +143,10 @@ async def _look_up(
     after: str | None,
     against: str | None,
 ) -> dict[str, object]:
+    """Return the variables of the page of saved files: the listing of `path` and, for a file, its changes.
+
+    If the path cannot be listed, it is searched for as a name. An error is returned as text.
+    """
     listing, changes, found, error = None, None, None, ""
     try:
         if path or source:

@@ -94,6 +94,7 @@ class Removal(StrEnum):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes for hosts, discovered machines and server types."""
     api = Blueprint("hosts_api", __name__, url_prefix="/api")
     read = parts.store.read
 
@@ -109,10 +110,10 @@ def blueprint(parts: Parts) -> Blueprint:
         if len(id) > ROWS:
             raise Invalid(f"at most {ROWS} ids in one request", "id")
         if id:
-            return _hosts(parts, read(lambda db: records_of(db, hosts.some(db, id))), None)
-        found = parts.store.read_cached(record_page, limit + 1, after)
-        more = {"limit": limit, "after": found[limit - 1].host.hostname} if len(found) > limit else None
-        return _hosts(parts, found[:limit], f"/api/hosts?{urlencode(more)}" if more else None)
+            return _host_list(parts, read(lambda db: records_of(db, hosts.some(db, id))), None)
+        records = parts.store.read_cached(record_page, limit + 1, after)
+        more = {"limit": limit, "after": records[limit - 1].host.hostname} if len(records) > limit else None
+        return _host_list(parts, records[:limit], f"/api/hosts?{urlencode(more)}" if more else None)
 
     @api.get("/hosts/<id:host_id>")
     @endpoint
@@ -291,6 +292,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.app_errorhandler(BlockedByChecks)
     async def blocked(error: BlockedByChecks) -> Response:
+        """Respond with status 409 and the blocking checks."""
         checks = [preflight_check_view(check) for check in error.checks]
         return problem(409, "Blocked by checks", str(error), checks=checks)
 
@@ -318,7 +320,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """List the hardware types from server-types.yaml."""
         known = parts.server_types.current.values()
         return {
-            "server_types": [server_type_view(one) for one in known],
+            "server_types": [server_type_view(server_type) for server_type in known],
             "problem": parts.server_types.problem,
         }
 
@@ -326,13 +328,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _started(operation: Operation) -> Accepted[OperationView]:
+    """Return the 202 response for an operation that has just started."""
     return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
 
-def _hosts(parts: Parts, found: Sequence[HostRecord], following: str | None) -> Response:
-    """A `HostList` from cached JSON."""
+def _host_list(parts: Parts, records: Sequence[HostRecord], following: str | None) -> Response:
+    """Return a `HostList` response from each host's cached JSON. `following` is the next page's URL."""
     body = b'{"hosts":[%s],"next":%s%s}\n' % (
-        b",".join(record.json(parts) for record in found),
+        b",".join(record.json(parts) for record in records),
         json.dumps(following).encode(),
         b',"notice":"There are more hosts: request `next`, or raise `limit`."' if following else b"",
     )

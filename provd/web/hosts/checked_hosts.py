@@ -20,8 +20,11 @@ class CheckedHosts(TypedDict):
 def checked_hosts(
     found: Iterable[tuple[PreflightReport, Facts]], *, whole_cluster: str | None, verb: str
 ) -> CheckedHosts | Response:
-    """For pages, a form in which the user types the name of the whole cluster, or else `verb`."""
-    checked = [report_view(*one) for one in found]
+    """Return the preflight results of several hosts that are to be erased, as JSON or as a form for pages.
+
+    In the form, the user confirms by typing the name of the whole cluster, or else `verb`.
+    """
+    checked = [report_view(*pair) for pair in found]
     if wants_fragment():
         confirm, button = whole_cluster or verb, f"{verb} the cluster"
         return fragment("hosts/checked-hosts.html", checked=checked, confirm=confirm, button=button)

@@ -32,6 +32,7 @@ Inventory = Mapping[str, object]
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that export and apply the definitions of all hosts, and the Ansible inventory."""
     api = Blueprint("declared_hosts", __name__, url_prefix="/api/hosts")
     declared = DeclaredHosts(parts.provisioning.registry, parts.fleet)
 
@@ -76,6 +77,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def plan_view(plan: Plan) -> PlanView:
+    """Return the API view of the changes that applying a hosts file makes."""
     return {
         "plan": plan.id,
         "changes": [attrs.asdict(change) for change in plan.changes],
@@ -84,7 +86,10 @@ def plan_view(plan: Plan) -> PlanView:
 
 
 def ansible_inventory(found: Sequence[Host]) -> Inventory:
-    """In the format of inventory scripts (docs.ansible.com, "Developing dynamic inventory")."""
+    """Return the hosts as an Ansible inventory, grouped by state and by server type.
+
+    It has the format of inventory scripts (docs.ansible.com, "Developing dynamic inventory").
+    """
     groups: dict[str, list[str]] = defaultdict(list)
     variables: dict[str, Mapping[str, object]] = {}
     for host in found:

@@ -1,4 +1,4 @@
-"""Edits a host."""
+"""The API that edits a host."""
 
 from quart import Blueprint, g
 
@@ -11,6 +11,7 @@ from provd.web.json_views import HostView
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API route that changes the name, MAC address, type, address or disks of a host."""
     routes = Blueprint("edit_host", __name__)
 
     @routes.post("/api/hosts/<id:host_id>/edit")

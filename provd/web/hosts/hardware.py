@@ -39,7 +39,10 @@ class HardwareView(TypedDict):
 
 
 def hardware_views(entries: Sequence[Entry]) -> Sequence[HardwareView]:
-    """`entries` are sorted by time, newest first."""
+    """Return a host's hardware history, each entry with its differences from the one before.
+
+    `entries` are sorted by time, newest first.
+    """
     return [
         {
             "first_at": rfc3339(entry.first_at),

@@ -64,10 +64,11 @@ POWER_DRIVERS = {
     "ipmi": "IPMI: an older BMC",
     "amt": "Intel AMT (vPro)",
 }
-"""The others have too many settings for a form."""
+"""The labels of the power drivers that the form offers. The others have too many settings for a form."""
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the page of one host."""
     routes = Blueprint("host", __name__)
     routes.register_error_handler(NotFound, pages.missing)
     read = parts.store.read
@@ -104,7 +105,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             can_drain=parts.proxmox.access.credentials.key is not None,
             blocked=blocked(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
-            operations=[operation_view(one) for one in facts.past],
+            operations=[operation_view(operation) for operation in facts.past],
             lines=[
                 activity_view(line) for line in read(lambda db: activity.latest(db, RECENT, host_id=host.id))
             ],
@@ -125,7 +126,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             local_boots=LOCAL_BOOTS,
             products=tuple(Product),
             wipe=None,
-            type_names={key: one.display_name for key, one in parts.server_types.current.items()},
+            type_names={key: choice.display_name for key, choice in parts.server_types.current.items()},
             certificates=certificates(parts, host.id),
             power_actions=power_actions(parts, host),
             power_drivers=POWER_DRIVERS,
@@ -140,7 +141,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def as_shown(parts: Parts, host: Host) -> Host:
-    """A cancellation that has changed nothing on a new machine needs no attention."""
+    """Return the host as pages show it: registered instead of failed, if it is new and was only cancelled.
+
+    A cancellation that has changed nothing on a new machine needs no attention.
+    """
     is_new = host.state is State.FAILED and host.ip is None
     if is_new and parts.store.read_cached(activity.cancelled_untouched, host.id):
         return evolve(host, state=State.REGISTERED)
@@ -148,7 +152,7 @@ def as_shown(parts: Parts, host: Host) -> Host:
 
 
 def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
-    """Only what its drivers can try."""
+    """Return the power actions that the host's drivers can try, with their labels."""
     drivers = parts.baremetal.power.drivers(host)
     if all(isinstance(driver, WakeOnLan) for driver in drivers):
         return {PowerAction.ON: POWER_ACTIONS[PowerAction.ON]} if drivers else {}
@@ -156,6 +160,7 @@ def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
 
 
 def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
+    """Collect the facts from which the host's page derives its status line and its blocked actions."""
     past = parts.store.read(lambda db: operations.latest(db, RECENT, host_id=host.id))
     return Facts(
         host=host,
@@ -169,24 +174,24 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
 
 
 def plan_of(parts: Parts, host: Host) -> InstallPlan | str:
-    """What a rebuild would install, or why it cannot be planned."""
+    """Return what a rebuild of the host would install, or the reason why it cannot be planned."""
     return plan_or_reason(parts.config, parts.server_types.of(host), host)
 
 
 def is_foreign_member(parts: Parts, host: Host) -> bool:
-    """Whether it seems to be a running cluster member that provd has not installed."""
+    """Whether the host seems to be a running cluster node that provd has not installed."""
     return host.state is State.REGISTERED and parts.monitoring.cluster_monitor.has_online(host.hostname)
 
 
 def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:
-    """For `rebuild-form.html`. Without `preflight`, its checks are still running."""
+    """Return the variables for `rebuild-form.html`. Without `preflight`, its checks are still running."""
     host = as_shown(parts, host)
-    is_member = (
+    is_node = (
         preflight["member"] if preflight else parts.store.read(lambda db: node_machines.of_host(db, host))
     )
     return {
         "host": one_host(parts, host),
-        "verb": "Install" if host.state is State.REGISTERED and not is_member else "Rebuild",
+        "verb": "Install" if host.state is State.REGISTERED and not is_node else "Rebuild",
         "preflight": preflight,
         "pinned": parts.store.read(lambda db: config_backup.pinned(db, host.id)),
         "was_replaced": parts.store.read(lambda db: operations.last_kind(db, host.id)) is Kind.REPLACE,
@@ -199,27 +204,35 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
 
 
 def note_of(db: Db, host: Host) -> str:
-    """Why the host failed; else the last warning since it has been in its state."""
+    """Return the note shown with a host: how its last operation ended, if the host has failed.
+
+    For a host in the middle of an operation, it is the last warning in its current state. Otherwise it is
+    empty.
+    """
     if host.state is State.FAILED:
         ended = operations.latest(db, 1, host_id=host.id)
-        return _end(ended[0]) if ended else ""
+        return _describe_ending(ended[0]) if ended else ""
     return "" if host.state in SETTLED else activity.warnings(db, RECENT, [host.id]).get(host.id, "")
 
 
 def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
-    """The notes of the hosts that have one, with two queries for all of them."""
+    """Return the `note_of` each host that has one, with two queries for all of them."""
     ended = operations.latest_of_each(db, 1, [host.id for host in everyone if host.state is State.FAILED])
     under_way = [host.id for host in everyone if host.state not in SETTLED]
-    return {host_id: _end(last) for host_id, [last] in ended.items()} | activity.warnings(
+    return {host_id: _describe_ending(last) for host_id, [last] in ended.items()} | activity.warnings(
         db, RECENT, under_way
     )
 
 
-def _end(operation: Operation) -> str:
+def _describe_ending(operation: Operation) -> str:
+    """Return the operation's noun, followed by how it ended and why."""
     return f"{operation.noun} {ending(operation.outcome, operation.detail)}"
 
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:
-    """Another attempt keeps the choice of the first: the old system may not be trusted."""
+    """Return what the rebuild dialog preselects to restore: an earlier attempt's choice, or else everything.
+
+    Another attempt keeps the choice of the first, because the old system may not be trusted.
+    """
     pinned = parts.store.read(lambda db: config_backup.pinned(db, host.id))
     return pinned.facts.restore if pinned is not None else Restore.EVERYTHING

@@ -1,5 +1,6 @@
-"""The cards on the page of a host: what a rebuild would install, and its hardware. Each is a list of labels
-and values.
+"""The cards on the page of a host: what a rebuild would install, and its hardware.
+
+Each is a list of labels and values.
 """
 
 from collections.abc import Sequence
@@ -16,7 +17,7 @@ Pairs = Sequence[tuple[str, str]]
 
 
 def installation(plan: InstallPlan | str, *, is_node: bool = False) -> Pairs:
-    """Empty if a rebuild cannot be planned."""
+    """Return the labels and values that show what a rebuild would install. Empty if it cannot be planned."""
     if isinstance(plan, str):
         return ()
     address, unset = plan.address, "the one it has now" if is_node else "from DHCP"
@@ -36,6 +37,7 @@ def installation(plan: InstallPlan | str, *, is_node: bool = False) -> Pairs:
 
 
 def machine_view(host: Host, reported: Reported | None, history: Sequence[Entry]) -> View | None:
+    """Return the hardware card of a host's page, or None if the machine has not reported its hardware."""
     if reported is None:
         return None
     known = reported.hardware
@@ -63,6 +65,7 @@ def machine_view(host: Host, reported: Reported | None, history: Sequence[Entry]
 
 
 def inventory(host: Host, pending: Pending | None) -> str:
+    """Describe the host's entry in the external inventory: up to date, update pending or update failed."""
     if not host.inventory_pending:
         return "up to date"
     if pending is None or not pending.last_error:

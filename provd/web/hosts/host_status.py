@@ -1,6 +1,4 @@
-"""What the page of a host says first: its current state in one sentence, the next step, and which actions
-are blocked, and why.
-"""
+"""The status line of a host's page: its current state, the next step, and why actions are blocked."""
 
 from collections.abc import Mapping
 from datetime import datetime
@@ -17,9 +15,11 @@ from provd.web.rendering import duration
 
 @frozen(kw_only=True)
 class Facts:
+    """What the status line of a host's page is derived from."""
+
     host: Host
     past: tuple[Operation, ...] = ()
-    """Newest first; the first may be running."""
+    """The host's latest operations, newest first. The first may be running."""
     plan_problem: str = ""
     """Why it cannot be installed as configured."""
     protected: str = ""
@@ -27,26 +27,29 @@ class Facts:
     lacks_password: bool = False
     """Whether its operation needs the cluster's root password."""
     is_foreign_member: bool = False
-    """Whether it is a running cluster member that provd has not installed."""
+    """Whether it is a running cluster node that provd has not installed."""
     has_joined: bool = False
     """Whether it has failed after its latest system had joined the cluster."""
 
     @property
     def running(self) -> Operation | None:
+        """The host's active operation, or None."""
         return self.past[0] if self.past and self.past[0].active else None
 
     @property
     def ended(self) -> Operation | None:
-        return next((one for one in self.past if not one.active), None)
+        """The host's newest operation that has ended, or None."""
+        return next((operation for operation in self.past if not operation.active), None)
 
     @property
     def built_by(self) -> Operation | None:
-        return next((one for one in self.past if one.kind in BUILDS and one.outcome is Outcome.DONE), None)
+        """The newest successful operation that installed the host or added it to the cluster, or None."""
+        return next((op for op in self.past if op.kind in BUILDS and op.outcome is Outcome.DONE), None)
 
 
 @frozen(kw_only=True)
 class Outlook:
-    """`text` completes the name of `operation`, if there is one, to a sentence."""
+    """The status line of a host's page. `text` completes the name of `operation`, if any, to a sentence."""
 
     text: str
     operation: Operation | None = None
@@ -58,19 +61,20 @@ class Outlook:
 
 
 def outlook(facts: Facts) -> Outlook:
+    """Return the status line of a host's page: its current state, the last error, and what to do next."""
     host, running = facts.host, facts.running
     if running is not None:
         return Outlook(
             text=f"in progress, started by {running.started_by}",
             operation=running,
             at=running.started_at,
-            next=_ahead(facts, running),
+            next=_hint_while_running(facts, running),
         )
     match host.state:
         case State.FAILED:
-            return _failed(facts)
+            return _failed_outlook(facts)
         case State.READY:
-            return _ready(facts)
+            return _ready_outlook(facts)
     ended, ahead = facts.ended, "" if facts.plan_problem else "Press Install to set up this host."
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
         return Outlook(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
@@ -83,7 +87,8 @@ def outlook(facts: Facts) -> Outlook:
     return Outlook(text=text, why=_last_failure(ended), next=ahead)
 
 
-def _ahead(facts: Facts, running: Operation) -> str:
+def _hint_while_running(facts: Facts, running: Operation) -> str:
+    """Return the hint for a running operation: that it is paused, what it does, or that it needs a password."""
     if running.paused:
         return f"It is paused: {running.paused}. Resume or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
@@ -91,7 +96,8 @@ def _ahead(facts: Facts, running: Operation) -> str:
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
-def _failed(facts: Facts) -> Outlook:
+def _failed_outlook(facts: Facts) -> Outlook:
+    """Return the status line of a failed host: the operation that failed, why, and what to press next."""
     ended = facts.ended
     if facts.host.retry_until is not None:
         ahead = "“Retry from join” joins the installed system without reinstalling it."
@@ -115,7 +121,8 @@ def _failed(facts: Facts) -> Outlook:
     )
 
 
-def _ready(facts: Facts) -> Outlook:
+def _ready_outlook(facts: Facts) -> Outlook:
+    """Return the status line of a ready host: how long its installation took, and a later failed attempt."""
     built, ended = facts.built_by, facts.ended
     if built is None:
         return Outlook(text="")
@@ -129,7 +136,7 @@ def _ready(facts: Facts) -> Outlook:
 
 
 def _last_failure(operation: Operation | None) -> str:
-    """Of an attempt that changed nothing."""
+    """Return a line about a failed or cancelled attempt that changed nothing. Empty if there was none."""
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
     end = ending(operation.outcome, operation.detail)
@@ -137,12 +144,15 @@ def _last_failure(operation: Operation | None) -> str:
 
 
 def blocked(facts: Facts) -> Mapping[str, str]:
-    """The reasons why actions are not possible now: `busy` blocks all that need the host for themselves."""
-    found = {}
+    """Return why actions on the host are not possible now, under the keys `busy` and `rebuild`.
+
+    `busy` blocks all actions that need the host for themselves.
+    """
+    reasons = {}
     if (running := facts.running) is not None:
-        found["busy"] = f"{running.noun} {running.id} is in progress. Cancel it, or wait until it ends."
+        reasons["busy"] = f"{running.noun} {running.id} is in progress. Cancel it, or wait until it ends."
     if facts.protected:
-        found["rebuild"] = f"{facts.protected}."
+        reasons["rebuild"] = f"{facts.protected}."
     elif facts.plan_problem:
-        found["rebuild"] = f"cannot be installed as configured: {facts.plan_problem}"
-    return found
+        reasons["rebuild"] = f"cannot be installed as configured: {facts.plan_problem}"
+    return reasons

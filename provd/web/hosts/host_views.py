@@ -23,7 +23,7 @@ from provd.web.hosts.machine_questions import question_of
 from provd.web.json_views import Attention, HostView, Time, host_view, rfc3339
 
 BUILDS = 8
-"""Operations of a host that are shown as a strip."""
+"""The number of a host's operations that are shown as a strip."""
 
 
 @frozen
@@ -34,7 +34,7 @@ class HostRecord:
     builds: Sequence[Operation]
     """Its last operations, newest last."""
     unresolved: Attention | None
-    """What its leftovers mean."""
+    """Whether its unfinished steps belong to a maintenance or need attention. None: it has none."""
     node: NodeReport | None
 
     @property
@@ -44,7 +44,10 @@ class HostRecord:
 
     @cached_property
     def settled_view(self) -> HostView | None:
-        """The cached view. None if it also depends on other data, such as the time."""
+        """The cached API view of an idle host.
+
+        None if the view also depends on other data, such as the time.
+        """
         if self.operation is not None or self.host.state not in SETTLED:
             return None
         attention = _idle_attention(self.host, self.unresolved)
@@ -54,9 +57,14 @@ class HostRecord:
 
     @cached_property
     def settled_json(self) -> bytes | None:
+        """`settled_view` as cached JSON, or None if there is no such view."""
         return _json(self.settled_view) if self.settled_view is not None else None
 
     def view(self, parts: Parts) -> HostView:
+        """Return the API view of the host, from the cache if it is idle.
+
+        While the health of the nodes cannot be saved, it takes the health from memory.
+        """
         if parts.monitoring.node_watch.unsaved is not None:
             return _view(
                 parts, evolve(self, node=parts.monitoring.node_watch.reports().get(self.host.hostname))
@@ -64,6 +72,7 @@ class HostRecord:
         return self.settled_view or _view(parts, self)
 
     def json(self, parts: Parts) -> bytes:
+        """Return the API view of the host as JSON, from the cache if it is idle."""
         stored = self.settled_json if parts.monitoring.node_watch.unsaved is None else None
         return stored or _json(self.view(parts))
 
@@ -72,38 +81,55 @@ class HostRecord:
 def record(
     host: Host, *builds: Operation, unresolved: Attention | None = None, node: NodeReport | None = None
 ) -> HostRecord:
-    """The same object until something about the host changes, with its cached views."""
+    """Return a `HostRecord`.
+
+    It is the same object, with its cached views, until something about the host changes.
+    """
     return HostRecord(host, builds, unresolved, node)
 
 
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
+    """Return a record for each host, with its last operations, its unfinished steps and its node's health."""
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    left, reports = _unresolved(db), nodes.reports(db)
+    unresolved, reports = _unresolved(db), nodes.reports(db)
     return tuple(
-        record(host, *builds.get(host.id, ()), unresolved=left.get(host.id), node=reports.get(host.hostname))
+        record(
+            host,
+            *builds.get(host.id, ()),
+            unresolved=unresolved.get(host.id),
+            node=reports.get(host.hostname),
+        )
         for host in found
     )
 
 
 def _unresolved(db: Db) -> Mapping[HostId, Attention]:
-    """For the hosts with leftovers. Those of a maintenance are intended."""
+    """Return `maintenance` or `leftovers` for each host that has unfinished steps.
+
+    The unfinished steps of a maintenance are intended.
+    """
     return {
-        one: "maintenance" if maintenance.is_on(db, one) else "leftovers"
-        for one in unfinished_steps.hosts(db)
+        host_id: "maintenance" if maintenance.is_on(db, host_id) else "leftovers"
+        for host_id in unfinished_steps.hosts(db)
     }
 
 
 def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:
-    """The first `limit` hosts whose names come after `after`."""
+    """Return the records of the first `limit` hosts whose names come after `after`."""
     return records_of(db, hosts.page(db, limit, after))
 
 
 def one_host(parts: Parts, host: Host) -> HostView:
+    """Return the API view of a single host."""
     [record] = parts.store.read(lambda db: records_of(db, [host]))
     return record.view(parts)
 
 
 def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
+    """Return whether the host's operation takes longer than usual, and the likely causes.
+
+    An operation that is paused, or waits for a choice of machine or disks, is on time.
+    """
     allowed = parts.baremetal.deadlines.seconds_allowed(host, host.state)
     if operation is None or operation.paused or allowed is None or question_of(parts, host) is not None:
         return ON_TIME
@@ -144,7 +170,8 @@ def delay_view(delay: Delay) -> DelayView:
     return {
         "late": delay.late,
         "reasons": [
-            {"at": rfc3339(one.at) if one.at else None, "message": one.message} for one in delay.reasons
+            {"at": rfc3339(reason.at) if reason.at else None, "message": reason.message}
+            for reason in delay.reasons
         ],
     }
 
@@ -155,7 +182,10 @@ def needs_password(parts: Parts, host: Host) -> bool:
 
 
 async def check_password(parts: Parts, host_id: HostId, password: Secret | None) -> None:
-    """Every route that takes `cluster_password` calls this first, so `force` cannot cover a wrong one."""
+    """Verify the cluster's root password that a request has sent, and raise an error if it is wrong.
+
+    Every route that takes `cluster_password` calls this first, so `force` cannot cover a wrong one.
+    """
     await parts.proxmox.connection.check_password(password, parts.fleet.host(host_id).hostname)
 
 
@@ -169,6 +199,7 @@ def lacks_password(parts: Parts, host: Host, operation: Operation | None) -> boo
 
 
 def _view(parts: Parts, record: HostRecord) -> HostView:
+    """Build the API view of a host without the cache, with its deadline, usual time and attention."""
     host, operation = record.host, record.operation
     return host_view(
         host,
@@ -182,19 +213,22 @@ def _view(parts: Parts, record: HostRecord) -> HostView:
 
 
 def _json(view: HostView | None) -> bytes:
+    """Encode the view as compact JSON."""
     return json.dumps(view, separators=(",", ":")).encode()
 
 
 def _asks_for_disks(parts: Parts, host: Host) -> bool:
+    """Whether the host has PXE-booted, and its rebuild waits until an operator selects the disks."""
     return host.state is State.PXE_BOOTED and parts.store.read_cached(disk_selections.is_asking, host.id)
 
 
 def _idle_attention(host: Host, unresolved: Attention | None) -> Attention | None:
+    """Return why an idle host needs attention: `failed`, or else what its unfinished steps mean, if any."""
     return "failed" if host.state is State.FAILED else unresolved
 
 
 def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
-    """Why the host needs attention; None: it does not."""
+    """Return why the host needs attention, such as `failed`, `paused` or `late`, or None if it does not."""
     if operation is None or host.state is State.FAILED:
         return _idle_attention(host, parts.store.read_cached(_unresolved).get(host.id))
     if operation.paused:

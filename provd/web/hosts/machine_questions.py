@@ -35,6 +35,7 @@ class MachineView(TypedDict):
 
 
 def question_of(parts: Parts, host: Host) -> Question | None:
+    """Return what an operator has to decide about the machine that claims to be this host, or None."""
     identity = parts.store.read_cached(identities.undecided).get(host.id)
     return (
         identity.question(host.state, must_confirm=parts.proxmox.access.must_confirm(host))
@@ -44,8 +45,11 @@ def question_of(parts: Parts, host: Host) -> Question | None:
 
 
 def questions(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]:
-    """The machines that wait for a decision; `only` those of this host."""
-    found = parts.store.read(lambda db: list(identities.questions(db, parts.proxmox.access.must_confirm)))
+    """Return the machines that wait until an operator confirms that they are a registered host.
+
+    `only` limits them to one host.
+    """
+    undecided = parts.store.read(lambda db: list(identities.questions(db, parts.proxmox.access.must_confirm)))
     return [
         {
             "host_id": host.id,
@@ -56,12 +60,13 @@ def questions(parts: Parts, only: HostId | None = None) -> Sequence[MachineView]
             "machine": identity_view(machine),
             "known": identity_view(known) if known is not None else None,
         }
-        for host, question, machine, known in found
+        for host, question, machine, known in undecided
         if only in (None, host.id)
     ]
 
 
 def identity_view(identity: Identity) -> IdentityView:
+    """Return what identifies a machine, for the API: its model, serial numbers, UUID, disks and NICs."""
     return {
         "model": identity.product or UNKNOWN,
         "serial": ", ".join(identity.serials) or UNKNOWN,

@@ -20,21 +20,24 @@ from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 
 PORTS: Mapping[Product, int] = {Product.PBS: 8007, Product.PMG: 8006, Product.PDM: 8443}
-"""Of the web interfaces. That of Proxmox VE is configured."""
+"""The ports of the products' web interfaces. That of Proxmox VE is configured."""
 
 
 @frozen(kw_only=True)
 class RunningSystem:
+    """The system that runs on a host, as far as provd knows it."""
+
     address: IPAddress | None
     port: int
     release: str
     online: bool | None = None
-    """None: the cluster does not list it."""
+    """Whether the cluster lists the node as online. None: the cluster does not list it."""
     guests: tuple[Guest, ...] | None = None
     checked_at: datetime | None = None
 
     @property
     def url(self) -> str:
+        """The URL of the system's Proxmox web interface. Empty if its address is unknown."""
         if self.address is None:
             return ""
         name = f"[{self.address}]" if isinstance(self.address, IPv6Address) else self.address
@@ -66,36 +69,42 @@ class SystemStatus(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API route that shows the system that runs on a host."""
     routes = Blueprint("running_system", __name__)
 
     @routes.get("/api/hosts/<id:host_id>/system")
     @endpoint
     async def show_system(host_id: HostId) -> SystemStatus:
         """Show the release and the guests of a host, from the last check of the cluster."""
-        found = running_system(parts, host := parts.fleet.host(host_id))
-        if found is not None and (report := parts.store.read_cached(nodes.reports).get(host.hostname)):
-            found = _with_contact(found, report.reading.contact)
-        return {"system": _view(found) if found is not None else None}
+        system = running_system(parts, host := parts.fleet.host(host_id))
+        if system is not None and (report := parts.store.read_cached(nodes.reports).get(host.hostname)):
+            system = _with_contact(system, report.reading.contact)
+        return {"system": _view(system) if system is not None else None}
 
     return routes
 
 
 def running_system(parts: Parts, host: Host) -> RunningSystem | None:
+    """Return the address, release and guests of the system on a host, from the last check of the cluster.
+
+    For a ready host that is no node, it has what provd installed. None if provd knows no system, or an
+    operation is changing the host's state.
+    """
     if host.state not in SETTLED:
         return None
     port = parts.proxmox.access.section.api_port
-    snapshot = parts.monitoring.cluster_monitor.last
-    survey = snapshot.survey if snapshot is not None else None
+    last = parts.monitoring.cluster_monitor.last
+    survey = last.survey if last is not None else None
     node = survey.cluster.node(host.hostname) if survey is not None and survey.cluster is not None else None
     if survey is not None and node is not None:
-        guests = [one for one in survey.guests or () if one.node == node.name and not one.template]
+        guests = [guest for guest in survey.guests or () if guest.node == node.name and not guest.template]
         release = survey.releases.get(node.name)
         return RunningSystem(
             address=node.address or host.ip,
             port=port,
             release=f"{Product.PVE.label} {release}" if release else "",
             online=node.online,
-            guests=tuple(sorted(guests, key=lambda one: one.vmid)) if survey.guests is not None else None,
+            guests=tuple(sorted(guests, key=lambda guest: guest.vmid)) if survey.guests is not None else None,
             checked_at=survey.at,
         )
     if host.state is not State.READY:
@@ -110,18 +119,24 @@ def running_system(parts: Parts, host: Host) -> RunningSystem | None:
 
 
 def _with_contact(system: RunningSystem, contact: Contact) -> RunningSystem:
-    """The last survey can be old, or come from a node whose own list is."""
+    """Return the system with `online` set from the health monitor's contact with the node.
+
+    Unless the node is online, the status of its guests is unknown. The last survey can be old, or come from a
+    node whose own list is.
+    """
     if contact is Contact.ONLINE:
         return evolve(system, online=True)
     return evolve(
         system,
         online=None if contact in (Contact.UNKNOWN, Contact.UNLISTED) else False,
-        guests=system.guests and tuple(evolve(one, status="unknown") for one in system.guests),
+        guests=system.guests and tuple(evolve(guest, status="unknown") for guest in system.guests),
     )
 
 
 def _view(system: RunningSystem) -> SystemView:
-    guests = [GuestView(vmid=one.vmid, name=one.name, status=one.status) for one in system.guests or ()]
+    guests = [
+        GuestView(vmid=guest.vmid, name=guest.name, status=guest.status) for guest in system.guests or ()
+    ]
     return {
         "address": str(system.address) if system.address is not None else None,
         "url": system.url or None,

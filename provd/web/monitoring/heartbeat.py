@@ -15,6 +15,7 @@ from provd.web.http.endpoints import endpoint
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API route that tests the heartbeat service."""
     routes = Blueprint("heartbeat", __name__)
 
     @routes.post("/api/heartbeat/test")
@@ -34,13 +35,18 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def scheduled_job(parts: Parts) -> ScheduledJob:
+    """Return the background job that calls the heartbeat service while a URL is configured."""
     return ScheduledJob(
         HEARTBEAT, partial(beat, parts), subjects=lambda: ("",) if parts.config.heartbeat.url else ()
     )
 
 
 async def beat(parts: Parts, _subject: str = "") -> None:
-    """Raises `Conflict` and `NotificationFailed`."""
+    """Call the heartbeat URL once.
+
+    Raises `Conflict` if there is no URL or provd withholds the heartbeat, and `NotificationFailed` if the
+    call fails.
+    """
     if (url := parts.config.heartbeat.url) is None:
         raise Conflict("there is no heartbeat URL. Name one: `provd settings set heartbeat.url --file -`")
     if reason := _why_silent(parts):
@@ -49,7 +55,11 @@ async def beat(parts: Parts, _subject: str = "") -> None:
 
 
 def _why_silent(parts: Parts) -> str:
-    if blocked := [one.name for one in problems(parts, HEALTH) if one.result is Result.BLOCKED]:
+    """Return why provd withholds the heartbeat: it cannot work, is locked out, or cannot notify.
+
+    Else empty.
+    """
+    if blocked := [check.name for check in problems(parts, HEALTH) if check.result is Result.BLOCKED]:
         return f"it cannot work ({', '.join(blocked)})"
     if parts.admin.self_backup.copies.lockout.is_locked_out:
         return "the cluster refuses it"

@@ -36,7 +36,7 @@ FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)
 
 
 def exposition(parts: Parts, accept: str) -> tuple[bytes, str]:
-    """The metrics in the format that `accept` asks for, and their content type."""
+    """Return the metrics in the format that `accept` asks for, and their content type."""
     registry = CollectorRegistry(auto_describe=False)
     ProcessCollector(registry=registry)
     registry.register(Metrics(parts))
@@ -45,6 +45,8 @@ def exposition(parts: Parts, accept: str) -> tuple[bytes, str]:
 
 
 class Metrics(Collector):
+    """The Prometheus collector for all of provd's own metrics."""
+
     def __init__(self, parts: Parts) -> None:
         self._parts = parts
 
@@ -63,6 +65,7 @@ class Metrics(Collector):
 
 
 def about_provd(parts: Parts) -> Iterator[Metric]:
+    """Yield the metrics of provd itself: its version and the delay of its event loop."""
     yield InfoMetricFamily("provd_build", "The version of provd.", {"version": __version__})
     delay = parts.loop_delay
     yield HistogramMetricFamily(
@@ -74,6 +77,7 @@ def about_provd(parts: Parts) -> Iterator[Metric]:
 
 
 def about_hosts(parts: Parts) -> Iterator[Metric]:
+    """Yield the metrics of the hosts: their number by state, and the state of each."""
     everyone = parts.store.read_cached(hosts.everyone)
     states = Counter(host.state for host in everyone)
     yield family(GaugeMetricFamily, "provd_hosts", "Hosts by state.", "state", {s: states[s] for s in State})
@@ -86,6 +90,7 @@ def about_hosts(parts: Parts) -> Iterator[Metric]:
 
 
 def about_health(parts: Parts) -> Iterator[Metric]:
+    """Yield the metrics of each node's health, pending updates and configuration backup, and of alerts."""
     reports = parts.monitoring.node_watch.reports().values()
     health = GaugeMetricFamily(
         "provd_node_health", "1 for the current health of each node, else 0.", labels=["node", "status"]
@@ -93,44 +98,49 @@ def about_health(parts: Parts) -> Iterator[Metric]:
     for report, status in product(reports, Status):
         health.add_metric([report.name, status], report.health.status is status)
     yield health
-    pending = {one.name: one.pending_updates for one in reports if one.pending_updates is not None}
+    pending = {
+        report.name: report.pending_updates for report in reports if report.pending_updates is not None
+    }
     yield family(GaugeMetricFamily, "provd_node_pending_updates", "Packages to update.", "node", pending)
     yield family(
         GaugeMetricFamily,
         "provd_node_settings_saved_timestamp_seconds",
         "When the saved settings were last known to be current.",
         "node",
-        {one.name: one.saved_at.timestamp() for one in reports if one.saved_at is not None},
+        {report.name: report.saved_at.timestamp() for report in reports if report.saved_at is not None},
     )
-    concerns = alerts_of(parts)
-    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns))
+    alerts = alerts_of(parts)
+    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(alerts))
     each = GaugeMetricFamily(
         "provd_concern", "1 for a condition that needs a person, 0 if accepted.", labels=["name", "subject"]
     )
-    accepted = {(one["name"], one["subject"]): 0 for one in accepted_views(parts)}
-    for labels, value in (accepted | {(one.name, one.subject): 1 for one in concerns}).items():
+    accepted = {(alert["name"], alert["subject"]): 0 for alert in accepted_views(parts)}
+    for labels, value in (accepted | {(alert.name, alert.subject): 1 for alert in alerts}).items():
         each.add_metric(labels, value)
     yield each
 
 
 def about_forecast(parts: Parts) -> Iterator[Metric]:
+    """Return the metrics of the stored recovery forecast."""
     return forecast_metrics(parts.recovery.forecasts.current())
 
 
 def about_background_jobs(parts: Parts) -> Iterator[Metric]:
+    """Yield the metric that has the time of each background job's last success."""
     successes = GaugeMetricFamily(
         "provd_duty_success_timestamp_seconds",
         "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
         labels=["name", "subject"],
     )
-    for one in parts.fleet.background_jobs.standings():
-        at = one.record.succeeded_at
-        successes.add_metric([one.job.name, one.subject], at.timestamp() if at else 0)
+    for status in parts.fleet.background_jobs.standings():
+        at = status.record.succeeded_at
+        successes.add_metric([status.job.name, status.subject], at.timestamp() if at else 0)
     yield successes
 
 
 def about_operations(parts: Parts) -> Iterator[Metric]:
-    running = Counter(one.kind for one in parts.store.read_cached(operations.active))
+    """Yield the metrics of operations: the running ones by kind, and a histogram of the durations."""
+    running = Counter(operation.kind for operation in parts.store.read_cached(operations.active))
     yield family(
         GaugeMetricFamily,
         "provd_operations_running",
@@ -152,6 +162,7 @@ def about_operations(parts: Parts) -> Iterator[Metric]:
 
 
 def about_network_boot(parts: Parts) -> Iterator[Metric]:
+    """Yield the counters of PXE boot: sent installer bytes, DHCP replies, and TFTP transfers and bytes."""
     boot = parts.baremetal.boot
     for name, text, label, known, counter in (
         ("image_sent_bytes", "Sent installer files.", "file", FILES, parts.baremetal.downloads.sent),
@@ -165,6 +176,7 @@ def about_network_boot(parts: Parts) -> Iterator[Metric]:
 
 
 def about_notifications(parts: Parts) -> Iterator[Metric]:
+    """Yield the metric that says for each notification target whether its last message failed."""
     progress = parts.monitoring.notifier.progress()
     yield family(
         GaugeMetricFamily,
@@ -181,7 +193,7 @@ Family = GaugeMetricFamily | CounterMetricFamily
 def family(
     kind: Callable[..., Family], name: str, text: str, label: str, values: Mapping[str, float]
 ) -> Family:
-    """A metric with one label."""
+    """Return a metric with one label, and one sample for each entry of `values`."""
     metric = kind(name, text, labels=[label])
     for value, number in values.items():
         metric.add_metric([value], number)
@@ -189,6 +201,6 @@ def family(
 
 
 def buckets(bounds: Sequence[float], counts: Sequence[int]) -> list[tuple[str, float]]:
-    """Cumulative, as Prometheus wants them."""
+    """Return histogram buckets with cumulative counts, as Prometheus wants them. The last one is `+Inf`."""
     names = [*(str(float(bound)) for bound in bounds), "+Inf"]
     return [(name, float(count)) for name, count in zip(names, accumulate(counts), strict=True)]

@@ -24,6 +24,7 @@ class TargetList(TypedDict):
 
 
 def blueprint(notifier: Notifier) -> Blueprint:
+    """Return the API routes that list the notification targets and send a test message."""
     api = Blueprint("notifications", __name__, url_prefix="/api/notifications")
 
     @api.get("")
@@ -45,7 +46,10 @@ def blueprint(notifier: Notifier) -> Blueprint:
 
 
 def targets_view(notifier: Notifier) -> list[TargetView]:
-    """Without URLs, which contain secrets."""
+    """Return the notification targets with their last delivery.
+
+    It omits their URLs, which contain secrets.
+    """
     progress = notifier.progress()
     return [
         {

@@ -35,6 +35,7 @@ class ActivityList(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show, cancel and resume operations, and list the activity log."""
     api = Blueprint("operations_api", __name__, url_prefix="/api")
     read = parts.store.read
 
@@ -42,8 +43,8 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def list_operations(*, host_id: HostId | None = None, limit: Limit = ROWS) -> OperationList:
         """List operations, newest first."""
-        found = read(lambda db: operations.latest(db, limit, host_id=host_id))
-        return {"operations": [operation_view(operation) for operation in found]}
+        latest = read(lambda db: operations.latest(db, limit, host_id=host_id))
+        return {"operations": [operation_view(operation) for operation in latest]}
 
     @api.get("/operations/<id:operation_id>")
     @endpoint
@@ -96,7 +97,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         operation = read(lambda db: operations.get(db, operation_id))
         if operation.active and operation.ending is Outcome.DONE:
-            # This rebuild counts as done, but a renewal of the cluster must not start the next one.
+            # This rebuild counts as done, but a rollout must not start the next one.
             await parts.updates.rollouts.pause(f"{g.actor} cancelled operation {operation_id}")
         return operation_view(await parts.operations.cancel(operation_id, g.actor))
 

@@ -25,10 +25,12 @@ BATCH = 500
 
 
 def as_text(line: Activity) -> str:
+    """Format a log entry as one line of text: time, level and message."""
     return f"{rfc3339(line.at)}  {line.level:<7}  {one_line(line.message, MESSAGE_LIMIT)}\n"
 
 
 def as_json(line: Activity) -> str:
+    """Format a log entry as one line of NDJSON."""
     # ASCII, so that text from machines cannot add a line.
     return json.dumps(activity_view(line), separators=(",", ":")) + "\n"
 
@@ -41,7 +43,7 @@ FORMS: Mapping[str, tuple[str, Callable[[Activity], str]]] = {
 
 
 class LogFile(ResponseBody):
-    """The formatted lines, one batch per step. Like `EventStream`, this is not an async generator."""
+    """A response body that streams log lines in batches. Like `EventStream`, it is not an async generator."""
 
     def __init__(
         self, rows_after: Callable[[int], Sequence[Activity]], render: Callable[[Activity], str]
@@ -60,6 +62,7 @@ class LogFile(ResponseBody):
         return self
 
     async def __anext__(self) -> bytes:
+        """Return the next batch of log lines, formatted and encoded."""
         await trio.lowlevel.checkpoint()
         rows = self._rows_after(self._last)
         if not rows:
@@ -69,10 +72,12 @@ class LogFile(ResponseBody):
 
 
 def download(store: Store, operation: Operation, form: str) -> Response:
+    """Return a response that streams the operation's log as a file. `form` is `txt` or `ndjson`."""
     content_type, render = FORMS[form]
     _, newest = store.read(activity.bounds)
 
     def rows_after(last: int) -> Sequence[Activity]:
+        """Return the next batch of the operation's log entries after the ID `last`."""
         return store.read(lambda db: activity.after(db, last, BATCH, operation_id=operation.id, until=newest))
 
     # Quart calls the handler for GET.
@@ -83,6 +88,9 @@ def download(store: Store, operation: Operation, form: str) -> Response:
 
 
 def file_name(operation: Operation, form: str) -> str:
-    """Only letters, digits, dots and hyphens, whatever the hostname is."""
+    """Return the name of the log file, like `pve1-rebuild-17.txt`.
+
+    It has only letters, digits, dots and hyphens, whatever the hostname is.
+    """
     plain = re.sub(r"[^A-Za-z0-9.-]+", "-", operation.hostname).strip(".-") or "host"
     return f"{plain}-{operation.kind}-{operation.id}.{form}"

@@ -28,6 +28,7 @@ BLOCK = 100
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes of the page of an operation and of its certificate of erased disks."""
     routes = Blueprint("operation", __name__)
     routes.register_error_handler(NotFound, pages.missing)
     read = parts.store.read

@@ -36,11 +36,14 @@ from provd.web.recovery.guests import guest_tasks_view
 from provd.web.recovery.rescue_result import partly_rescued, with_what_is_left
 
 EVIDENCE = 2
-"""Log lines shown with a failure."""
+"""The number of log lines shown with a failure."""
 
 
 def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
-    """`retry` is what can be tried again: `rejoin`, `Traits.again` or None."""
+    """Return the variables for an operation's page: steps, result, failure, and the effects of cancelling.
+
+    `retry` is what can be tried again: `rejoin`, `Traits.again` or None.
+    """
     read = parts.store.read
     host = _host_of(parts, operation)
     lines = read(lambda db: activity.state_change_rows(db, operation.id))
@@ -51,7 +54,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     newer = latest[0].id if latest and latest[0].id != operation.id else None
     installer = installer_log_view(parts.store, operation)
     is_done = operation.outcome is Outcome.DONE
-    rows, guests = parts.sequencer.rows(operation), read(lambda db: _guests(db, operation))
+    rows, guests = parts.sequencer.rows(operation), read(lambda db: _guest_views(db, operation))
     result = _result(parts, operation, rows, is_latest=newer is None)
     is_open = newer is None and not operation.active and not (result and result.is_final)
     return {
@@ -80,8 +83,8 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
             installer_failed=bool(installer["error"]),
             erased=_erased(parts, operation),
         ),
-        "retry": _retry(operation, host) if is_open else None,
-        "again": _again(parts, operation),
+        "retry": _retry_action(operation, host) if is_open else None,
+        "again": _retry_traits(parts, operation),
         "newer": newer,
         "needs_password": operation.active and host is not None and lacks_password(parts, host, operation),
     }
@@ -116,41 +119,50 @@ class ProgressView(TypedDict):
 
 
 def progress_view(parts: Parts, operation: Operation) -> ProgressView:
-    found = progress(parts, operation)
+    """Return an operation's progress for the API: steps, guests, installer, and what cancelling undoes."""
+    details = progress(parts, operation)
     return {
-        "steps": found["steps"],
-        "guests": found["guest_progress"],
+        "steps": details["steps"],
+        "guests": details["guest_progress"],
         "profile": [
-            {"title": step.title, "outcome": step.outcome, "detail": step.detail} for step in found["profile"]
+            {"title": step.title, "outcome": step.outcome, "detail": step.detail}
+            for step in details["profile"]
         ],
-        "undo": found["undo"],
-        "installer_percent": found["installer"]["percent"],
-        "installer_step": found["installer"]["step"],
+        "undo": details["undo"],
+        "installer_percent": details["installer"]["percent"],
+        "installer_step": details["installer"]["step"],
     }
 
 
-def _guests(db: Db, operation: Operation) -> list[GuestProgressView]:
-    if not (found := guest_progress.of(db, operation.id)):
+def _guest_views(db: Db, operation: Operation) -> list[GuestProgressView]:
+    """Return the progress of each guest that the operation moves, restores or starts."""
+    if not (guests := guest_progress.of(db, operation.id)):
         return []
     names = _guest_names(db)
     return [
         {
-            "vmid": one.vmid,
-            "name": names.get(one.vmid, ""),
-            "stage": one.stage,
-            "node": one.node or None,
-            "detail": one.detail,
+            "vmid": guest.vmid,
+            "name": names.get(guest.vmid, ""),
+            "stage": guest.stage,
+            "node": guest.node or None,
+            "detail": guest.detail,
         }
-        for one in found
+        for guest in guests
     ]
 
 
 def _guest_names(db: Db) -> dict[int, str]:
+    """Return the names of the guests that were last seen on any node, by VMID."""
     readings = node_readings.everyone(db).values()
-    return {one.vmid: one.name for reading in readings for one in reading.guests if one.name}
+    return {guest.vmid: guest.name for reading in readings for guest in reading.guests if guest.name}
 
 
 def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool) -> Result | None:
+    """Return the headline and problems of a finished operation, or None if it has no result to show.
+
+    A failed rescue has one if it saved some guests. The latest rescue of an offline node also names the lost
+    guests.
+    """
     read, host_id, result = parts.store.read, operation.host_id, result_of(operation, rows)
     if operation.kind is Kind.GUESTS and operation.outcome is Outcome.FAILED:
         result = read(lambda db: partly_rescued(guest_progress.of(db, operation.id), _guest_names(db)))
@@ -160,6 +172,7 @@ def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_l
 
 
 def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
+    """Whether the operation rescues guests, and their node is still offline."""
     report = (
         parts.monitoring.node_watch.reports().get(operation.hostname)
         if operation.kind is Kind.GUESTS
@@ -169,6 +182,7 @@ def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
 
 
 def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]:
+    """Return the sentences that say what cancelling the operation now would do and leave behind."""
     name = operation.hostname
     if operation.ending is Outcome.DONE:
         return [f"{name} keeps working. Guests that have not migrated back stay where they are."]
@@ -178,7 +192,7 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
     return [
         f"{name} is marked as failed and boots from its local disk.",
         *with_erased(
-            [one.format(host=name) for one in MILESTONES[host.state].left], _erased(parts, operation)
+            [text.format(host=name) for text in MILESTONES[host.state].left], _erased(parts, operation)
         ),
         *effects,
         f"After that you can mark {name} as ready."
@@ -188,35 +202,48 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
 
 
 def _erased(parts: Parts, operation: Operation) -> Sequence[Activity]:
+    """Return the log entries which record that the operation has erased disks."""
     return parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.DISKS_ERASED]))
 
 
 def _host_of(parts: Parts, operation: Operation) -> Host | None:
+    """Return the operation's host, or None if it has none."""
     host_id = operation.host_id
     return parts.store.read(lambda db: hosts.get(db, host_id)) if host_id is not None else None
 
 
 def _ended_in(lines: Sequence[Activity]) -> State | None:
-    """The state in which the host failed, if it did."""
+    """Return the state in which the host was when it failed, or None if these log entries show no failure."""
     return next((line.before for line in reversed(lines) if line.after is State.FAILED), None)
 
 
 def _evidence(parts: Parts, operation: Operation) -> Sequence[Activity]:
+    """Return the log entries that explain a failed or cancelled operation: its last warnings or last line.
+
+    Empty if it runs or has succeeded.
+    """
     if operation.active or operation.outcome is Outcome.DONE:
         return []
     warned = parts.store.read(lambda db: activity.warnings_and_errors(db, operation.id, EVIDENCE))
     return warned or parts.store.read(lambda db: activity.last_row_before_end(db, operation.id))
 
 
-def _again(parts: Parts, operation: Operation) -> Traits:
-    """While the node is offline, another rescue does what is left for its guests."""
+def _retry_traits(parts: Parts, operation: Operation) -> Traits:
+    """Return the texts of the operation's kind, which include the action and the label for trying again.
+
+    While the node of a rescue is offline, that action is another rescue for the remaining guests.
+    """
     traits = TRAITS[operation.kind]
     if not _is_rescue_of_offline_node(parts, operation):
         return traits
     return evolve(traits, again="rescue", again_label="Rescue the remaining guests")
 
 
-def _retry(operation: Operation, host: Host | None) -> str | None:
+def _retry_action(operation: Operation, host: Host | None) -> str | None:
+    """Return the action that retries a failed or cancelled operation, or None if there is nothing to retry.
+
+    It is `rejoin` while the installed system can still join the cluster.
+    """
     if host is None or operation.active or operation.outcome is Outcome.DONE:
         return None
     again = TRAITS[operation.kind].again

@@ -35,8 +35,9 @@ class StepView(TypedDict):
 
 
 def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
+    """Group the operation's steps by phase, each with its times and whether it is done, current or ahead."""
     reached = next((row.phase for row in reversed(rows) if row.started), None)
-    found: list[StepView] = []
+    views: list[StepView] = []
     is_done, until = operation.outcome is Outcome.DONE, operation.finished_at
     for phase in reversed(KINDS[operation.kind].phases):
         own = [row for row in rows if row.phase == phase.key]
@@ -47,7 +48,7 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
         else:
             place = "done" if is_done or any(row.started for row in own) else "ahead"
         since = own[0].started_at if own else until if is_done else None
-        found.append(
+        views.append(
             {
                 "step": phase.key,
                 "title": phase.title,
@@ -59,7 +60,7 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
             }
         )
         until = since or until
-    return found[::-1]
+    return views[::-1]
 
 
 def _step_view(row: StepRow) -> RecordedStepView:
@@ -74,4 +75,5 @@ def _step_view(row: StepRow) -> RecordedStepView:
 
 
 def _time(at: datetime | None) -> Time | None:
+    """Format a time as RFC 3339. None stays None."""
     return rfc3339(at) if at is not None else None

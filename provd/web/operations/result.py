@@ -1,4 +1,4 @@
-"""What the page of an operation says first when that is done."""
+"""The result that the page of a finished operation shows first."""
 
 from collections.abc import Sequence
 
@@ -11,22 +11,27 @@ from provd.domain.text.wording import capitalized
 
 @frozen
 class Result:
+    """The headline of a finished operation, its problems, and what it has achieved despite them."""
+
     title: str
     problems: Sequence[str]
     achieved: str = ""
     is_final: bool = False
-    """Another attempt would achieve no more."""
+    """Whether another attempt would achieve no more."""
 
 
 def result_of(operation: Operation, rows: Sequence[StepRow]) -> Result | None:
-    """An operation can be done although one of its steps has failed."""
+    """Return the headline and the problems of a successful operation, or None if it has not succeeded.
+
+    An operation can be done although one of its steps has failed.
+    """
     if operation.outcome is not Outcome.DONE:
         return None
     problems = [capitalized(operation.detail)] if operation.detail else []
     problems += [
-        f"“{one.title}” failed: {one.detail}"
-        for one in rows
-        if one.outcome is Outcome.FAILED and one.title not in operation.detail
+        f"“{row.title}” failed: {row.detail}"
+        for row in rows
+        if row.outcome is Outcome.FAILED and row.title not in operation.detail
     ]
     title = TRAITS[operation.kind].done.format(host=operation.hostname)
     return Result(f"{title}, with problems" if problems else title, problems)

@@ -1,4 +1,4 @@
-"""What operations have left behind on a host, and the actions that resolve it."""
+"""The API for the unfinished steps that operations have left on a host."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -32,19 +32,21 @@ class LeftoverList(TypedDict):
 
 
 def unfinished_steps_view(parts: Parts, host: Host) -> LeftoverList:
+    """Return a host's unfinished steps, and why they cannot be repaired, if so. A busy host lists none."""
     in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     if busy := parts.store.read(lambda db: operations.busy(db, host)):
         return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
-    found = parts.store.read(lambda db: leftovers.of(db, host.id))
+    steps = parts.store.read(lambda db: leftovers.of(db, host.id))
     return {
-        "leftovers": [{"step": one.step, "message": one.message} for one in found],
-        "cannot_repair": why_no_repair(parts.proxmox.access, host, frozenset(one.step for one in found))
+        "leftovers": [{"step": step.step, "message": step.message} for step in steps],
+        "cannot_repair": why_no_repair(parts.proxmox.access, host, frozenset(step.step for step in steps))
         or None,
         "in_maintenance": in_maintenance,
     }
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that list and dismiss the unfinished steps of a host."""
     api = Blueprint("leftovers", __name__, url_prefix="/api")
 
     @api.get("/hosts/<id:host_id>/leftovers")

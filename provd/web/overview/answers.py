@@ -17,8 +17,10 @@ from provd.web.updates.schedule import ScheduleStatus
 
 
 class Tone(StrEnum):
+    """How good or bad an answer is, which sets its color."""
+
     GOOD = "good"
-    """provd has looked, and has found nothing."""
+    """provd has checked, and has found no problem."""
     BUSY = "busy"
     UNKNOWN = "unknown"
     WARNING = "warning"
@@ -27,6 +29,8 @@ class Tone(StrEnum):
 
 @frozen
 class Answer:
+    """A short status on the Overview, with its tone and an optional second line."""
+
     tone: Tone
     text: str
     detail: str = ""
@@ -35,23 +39,26 @@ class Answer:
 def of_cluster(
     nodes: Collection[NodeReport], guests: Collection[NodeGuests], *, is_urgent: bool, is_unfinished: bool
 ) -> Answer:
-    """`3 nodes online, 6 guests running`. `is_urgent`: something else needs a person at once."""
-    online = sum(one.reading.contact is Contact.ONLINE for one in nodes)
-    unseen = sum(one.reading.contact is Contact.UNKNOWN for one in nodes)
+    """Summarize the state of the nodes and guests, like `3 nodes online, 6 guests running`.
+
+    `is_urgent`: something else needs a person at once. `is_unfinished`: provd may have left a guest stopped.
+    """
+    online = sum(node.reading.contact is Contact.ONLINE for node in nodes)
+    unseen = sum(node.reading.contact is Contact.UNKNOWN for node in nodes)
     if unseen == len(nodes):
         return Answer(Tone.UNKNOWN, "provd cannot tell what is running")
-    if all(one.reading.contact is Contact.SILENT and one.health.is_trouble for one in nodes):
+    if all(node.reading.contact is Contact.SILENT and node.health.is_trouble for node in nodes):
         return Answer(Tone.BAD, "No node answers")
-    states = Counter(chip.state for one in guests for chip in one.chips if not chip.moved_to)
-    is_known = all(one.is_known for one in guests)
-    said = [f"{'' if online == len(nodes) else f'{online} of '}{counted(nodes, 'node')} online"]
-    if not (is_quorate := all(one.reading.quorate for one in nodes)):
-        said.append("no quorum")
-    for place, state in enumerate(one for one in GuestState if states[one]):
-        said.append(f"{states[state] if place else counted(states[state], 'guest')} {state}")
+    states = Counter(chip.state for node in guests for chip in node.chips if not chip.moved_to)
+    is_known = all(node.is_known for node in guests)
+    phrases = [f"{'' if online == len(nodes) else f'{online} of '}{counted(nodes, 'node')} online"]
+    if not (is_quorate := all(node.reading.quorate for node in nodes)):
+        phrases.append("no quorum")
+    for place, state in enumerate(candidate for candidate in GuestState if states[candidate]):
+        phrases.append(f"{states[state] if place else counted(states[state], 'guest')} {state}")
     if not states:
-        said.append("no guests" if is_known else "guests unknown")
-    statuses = {one.health.status for one in nodes}
+        phrases.append("no guests" if is_known else "guests unknown")
+    statuses = {node.health.status for node in nodes}
     if is_urgent or states[GuestState.DOWN] or Status.OFFLINE in statuses:
         tone = Tone.BAD
     elif statuses & {*AT_WORK, Status.MAINTENANCE}:
@@ -60,48 +67,58 @@ def of_cluster(
         tone = Tone.UNKNOWN
     else:
         tone = Tone.WARNING if is_unfinished or (states and not states[GuestState.RUNNING]) else Tone.GOOD
-    return Answer(tone, ", ".join(said))
+    return Answer(tone, ", ".join(phrases))
 
 
 def of_updates(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> Answer:
-    if busy := [one.name for one in nodes if one.health.status is Status.UPDATING]:
-        return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _when(schedule))
+    """Summarize which nodes are being updated or have updates, with the schedule as the detail."""
+    if busy := [node.name for node in nodes if node.health.status is Status.UPDATING]:
+        return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _schedule_text(schedule))
     if schedule["suspended"]:
         tone = Tone.WARNING
     elif pending.unchecked:
         tone = Tone.UNKNOWN
     else:
-        tone = Tone.GOOD if all(one.is_current for one in pending.rows) else Tone.BUSY
-    return Answer(tone, pending.sentence.removesuffix("."), _when(schedule))
+        tone = Tone.GOOD if all(row.is_current for row in pending.rows) else Tone.BUSY
+    return Answer(tone, pending.sentence.removesuffix("."), _schedule_text(schedule))
 
 
-def _when(status: ScheduleStatus) -> str:
+def _schedule_text(status: ScheduleStatus) -> str:
+    """Return when scheduled updates run, or that the schedule is missing or suspended, as text."""
     if status["schedule"] is None:
         return "No schedule"
     return "The schedule is suspended" if status["suspended"] else status["summary"].partition(": ")[0]
 
 
 def of_recovery(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests]) -> Answer:
-    """A guest only counts as coming back if the node that has it now has a current result for it."""
-    current = [one for one in forecasts if not one.problem]
+    """Summarize how many guests would come back if their node died, according to the forecasts.
+
+    A guest only counts as coming back if the node that has it now has a current result for it.
+    """
+    current = [forecast for forecast in forecasts if not forecast.problem]
     detail = capitalized(words.overall(forecasts)) if forecasts else ""
     if not current:
         return Answer(Tone.UNKNOWN, "Unknown", detail)
-    outcomes = words.worst_outcomes([it for one in current for it in one.scenarios])
-    seen = {(it.vmid, it.node.lower()) for one in current for each in one.scenarios for it in each.guests}
-    present = [(chip.vmid, one.node) for one in guests for chip in one.chips if not chip.moved_to]
-    fates = Counter(outcomes[one[0]] if one in seen else None for one in present)
+    outcomes = words.worst_outcomes([scenario for forecast in current for scenario in forecast.scenarios])
+    seen = {
+        (guest.vmid, guest.node.lower())
+        for forecast in current
+        for scenario in forecast.scenarios
+        for guest in scenario.guests
+    }
+    present = [(chip.vmid, node.node) for node in guests for chip in node.chips if not chip.moved_to]
+    counts = Counter(outcomes[guest[0]] if guest in seen else None for guest in present)
     if words.at_risk(forecasts):
         tone = Tone.WARNING
     elif len(current) < len(forecasts):
         tone = Tone.UNKNOWN
-    elif fates[None]:
+    elif counts[None]:
         tone, detail = Tone.UNKNOWN, "Guests have changed since the last check"
     else:
         tone = Tone.GOOD
-    if expendable := fates[Outcome.EXPENDABLE]:
+    if expendable := counts[Outcome.EXPENDABLE]:
         detail += f"; {expendable} expendable"
-    text = f"{fates[Outcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
-    if fates[None]:
-        text = f"No current forecast for {counted(fates[None], 'guest')}"
+    text = f"{counts[Outcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
+    if counts[None]:
+        text = f"No current forecast for {counted(counts[None], 'guest')}"
     return Answer(tone, text if present else "No guest is known", detail)

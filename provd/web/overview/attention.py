@@ -1,4 +1,4 @@
-"""What needs the owner, worst first, each with one button."""
+"""The Overview's list of what needs attention, worst first, each row with one button."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
@@ -18,19 +18,25 @@ from provd.web.daemon_parts import Parts
 from provd.web.overview.guests import GuestState, NodeGuests
 
 MOST_GAPS = 3
-"""The page Recovery has all."""
+"""The maximum number of recovery gaps in the list. The page Recovery has all."""
 
 _HAVE_CARDS = ("paused", "machine")
+"""The alerts that have their own card on the Overview, and so get no row."""
 _INSTEAD_OF_DIALOG = {
     "rescue": "Rescue its guests",
     "replace": "Bring the node back",
     "outage": "See what is left",
 }
-"""The page of a dead node says what to try first, and what each step loses."""
+"""The labels of links that open the page of a dead node instead of a dialog.
+
+That page says what to try first, and what each step loses.
+"""
 
 
 @frozen(kw_only=True)
 class Row:
+    """A problem that needs attention, with the label and the link of its button."""
+
     name: str
     subject: str = ""
     message: str
@@ -40,42 +46,48 @@ class Row:
     since: datetime | None = None
     is_urgent: bool = False
     accept_id: str = ""
-    """Empty: it cannot be accepted."""
+    """The ID with which the owner accepts the alert. Empty: it cannot be accepted."""
 
 
 def rows_of(
-    concerns: Sequence[Alert],
+    alerts: Sequence[Alert],
     gaps: Sequence[Gap],
     nodes: Mapping[str, NodeReport],
     guests: Mapping[str, NodeGuests],
     trouble: str,
     faults: Iterable[Row],
 ) -> list[Row]:
-    """`trouble` is the worst result of the last check of the cluster."""
-    open_gaps = (one for one in gaps if one.severity is not Severity.NOTE and one.name != "unchecked")
+    """Return the rows of the Overview's attention list, urgent ones first.
+
+    They come from the alerts, the worst recovery gaps, failed guests, nodes that are not imported, and
+    provd's own `faults`. `trouble` is the worst result of the last check of the cluster.
+    """
+    open_gaps = (gap for gap in gaps if gap.severity is not Severity.NOTE and gap.name != "unchecked")
     worst = list(enumerate(open_gaps))[:MOST_GAPS]
     # Gaps can last for years. Only one comes first, so that they do not fold a new fault away.
-    first = [(place, one) for place, one in worst[:1] if one.severity is Severity.LOSS]
-    found = [_of_gap(*one) for one in first]
-    if trouble and not any(map(_is_about_contact, concerns)):
+    first = [(place, gap) for place, gap in worst[:1] if gap.severity is Severity.LOSS]
+    rows = [_gap_row(*pair) for pair in first]
+    if trouble and not any(map(_is_about_contact, alerts)):
         label, href = CHECK_CLUSTER.label, CHECK_CLUSTER.href
-        found.append(Row(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
-    found += [_of_alert(one) for one in concerns if one.name not in _HAVE_CARDS]
-    found += _of_online_nodes(nodes, guests)
-    found += [*faults, *(_of_gap(*one) for one in worst[len(first) :])]
-    return sorted(
-        found, key=lambda one: (not one.is_urgent, one.name not in ("offline", "quorum", "unknown"))
-    )
+        rows.append(Row(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
+    rows += [_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS]
+    rows += _online_node_rows(nodes, guests)
+    rows += [*faults, *(_gap_row(*pair) for pair in worst[len(first) :])]
+    return sorted(rows, key=lambda row: (not row.is_urgent, row.name not in ("offline", "quorum", "unknown")))
 
 
-def _is_about_contact(concern: Alert) -> bool:
-    report = concern.report
-    return concern.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
+def _is_about_contact(alert: Alert) -> bool:
+    """Whether the alert is about lost quorum, or about a node that is not online."""
+    report = alert.report
+    return alert.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
 
 
 def own_faults(parts: Parts) -> Iterator[Row]:
-    """Those of provd that are no concerns. What was never set up is left to the page Add a machine."""
-    looks = (
+    """Yield an attention row for each failing check of provd itself that has no alert.
+
+    What was never set up is left to the page Add a machine.
+    """
+    probes = (
         readiness.notifications,
         readiness.background_tasks,
         readiness.inventory,
@@ -86,12 +98,16 @@ def own_faults(parts: Parts) -> Iterator[Row]:
         readiness.image,
         readiness.example_values,
     )
-    faults = [(look, it) for look in looks if (it := look(parts)) is not None and it.result is not Result.OK]
+    faults = [
+        (probe, check)
+        for probe in probes
+        if (check := probe(parts)) is not None and check.result is not Result.OK
+    ]
     guided = guided_checks(parts) if faults else ()
-    for look, check in faults:
+    for probe, check in faults:
         if check.name not in guided:
             yield Row(
-                name=look.__name__,
+                name=probe.__name__,
                 message=check.message,
                 advice=check.advice,
                 label="Check provd",
@@ -99,35 +115,40 @@ def own_faults(parts: Parts) -> Iterator[Row]:
             )
 
 
-def _of_alert(concern: Alert) -> Row:
-    action = concern.action
+def _alert_row(alert: Alert) -> Row:
+    """Return the attention row for an alert."""
+    action = alert.action
     page, _, part = action.href.partition("#")
     return Row(
-        name=concern.name,
-        subject=concern.subject,
-        message=concern.message,
+        name=alert.name,
+        subject=alert.subject,
+        message=alert.message,
         advice=action.advice,
         label=_INSTEAD_OF_DIALOG.get(part, action.label),
         href=page if part in _INSTEAD_OF_DIALOG else action.href,
-        since=concern.report.health.since if concern.report is not None else None,
-        is_urgent=concern.is_urgent,
-        accept_id=concern.id if concern.can_accept else "",
+        since=alert.report.health.since if alert.report is not None else None,
+        is_urgent=alert.is_urgent,
+        accept_id=alert.id if alert.can_accept else "",
     )
 
 
-def _of_gap(place: int, gap: Gap) -> Row:
+def _gap_row(place: int, gap: Gap) -> Row:
+    """Return the attention row for a gap in the recovery forecast. `place` is its rank among the gaps."""
     return Row(
         name="gap", subject=str(place), message=gap.message, label="See the fix", href="/recovery#gaps"
     )
 
 
-def _of_online_nodes(nodes: Mapping[str, NodeReport], guests: Mapping[str, NodeGuests]) -> Iterator[Row]:
-    online = {name: one.host for name, one in nodes.items() if one.reading.contact is Contact.ONLINE}
+def _online_node_rows(nodes: Mapping[str, NodeReport], guests: Mapping[str, NodeGuests]) -> Iterator[Row]:
+    """Yield an attention row for each online node with failed guests, and one for nodes not yet imported."""
+    online = {name: report.host for name, report in nodes.items() if report.reading.contact is Contact.ONLINE}
     # The alert of a dead node names the guests that have left it.
-    named = {chip.vmid for one in guests.values() for chip in one.chips if chip.moved_to}
+    named = {chip.vmid for node in guests.values() for chip in node.chips if chip.moved_to}
     for name, host in online.items():
         if down := [
-            it.name for it in guests[name].chips if it.state is GuestState.DOWN and it.vmid not in named
+            chip.name
+            for chip in guests[name].chips
+            if chip.state is GuestState.DOWN and chip.vmid not in named
         ]:
             yield Row(
                 name="down",

@@ -15,7 +15,7 @@ MOST_CHIPS = 6
 
 
 class GuestState(StrEnum):
-    """In the order of the chips."""
+    """The state that a guest's chip shows. The chips are sorted in this order."""
 
     DOWN = "down"
     UNKNOWN = "unknown"
@@ -36,6 +36,8 @@ _OF_STATUS = {
 
 @frozen
 class Chip:
+    """The small label for one guest on the tile of a node."""
+
     vmid: int
     name: str
     state: GuestState
@@ -44,7 +46,10 @@ class Chip:
 
     @property
     def remark(self) -> str:
-        """Empty: it runs, and no gap is known."""
+        """The text beside the guest's name: its new node, or its state and risk.
+
+        Empty if it runs and is not at risk.
+        """
         if self.moved_to:
             return f"now on {self.moved_to}"
         words = [self.state.value] if self.state is not GuestState.RUNNING else []
@@ -53,14 +58,17 @@ class Chip:
 
 @frozen
 class NodeGuests:
+    """The guests on the tile of one node."""
+
     node: str
     chips: tuple[Chip, ...]
     """Those in trouble come first, so that they are shown."""
     is_known: bool
-    """Otherwise the node may have others."""
+    """Whether the list is current. Otherwise the node may have other guests."""
 
     @property
     def shown(self) -> Sequence[Chip]:
+        """The first chips, as many as fit on the tile."""
         return self.chips[:MOST_CHIPS]
 
 
@@ -73,45 +81,63 @@ def guests_by_node(
     failed: Collection[int],
     at: datetime,
 ) -> dict[str, NodeGuests]:
-    """`known` has the names that the cluster has forgotten. HA has given up on those in `failed`."""
-    last_known_guests = [one for report in reports.values() for one in report.reading.guests]
-    names = {one.vmid: one.name for one in last_known_guests} | {
-        one.vmid: one.name for one in known if one.name
+    """Return the chips for each node's tile, from the cluster's list of guests or else the last readings.
+
+    A guest that has left a dead node appears on both nodes. `known` has the names that the cluster has
+    forgotten. `failed` has the guests that HA has given up on.
+    """
+    last_known_guests = [guest for report in reports.values() for guest in report.reading.guests]
+    names = {guest.vmid: guest.name for guest in last_known_guests} | {
+        guest.vmid: guest.name for guest in known if guest.name
     }
-    guests = {one.vmid: one for one in (listing.guests if listing is not None else _remembered(reports))}
+    guests = {
+        guest.vmid: guest
+        for guest in (listing.guests if listing is not None else _last_known_guests(reports))
+    }
     is_current = listing is not None and listing.is_current(at)
     orphans = {
-        one.vmid: (name, one) for name, it in reports.items() if _is_dead(it) for one in it.reading.guests
+        guest.vmid: (name, guest)
+        for name, report in reports.items()
+        if _is_dead(report)
+        for guest in report.reading.guests
     }
-    should_run = {*failed, *(vmid for vmid, (_, one) in orphans.items() if not one.was_off)}
+    should_run = {*failed, *(vmid for vmid, (_, guest) in orphans.items() if not guest.was_off)}
     chips: dict[str, list[Chip]] = {name: [] for name in reports}
     for vmid, guest in guests.items():
         if guest.template or (node := reports.get(guest.node.lower())) is None:
             continue
         name = guest.name or names.get(vmid) or str(vmid)
-        state = _state(guest.status if is_current else "", node)
+        state = _guest_state(guest.status if is_current else "", node)
         if state is GuestState.STOPPED and vmid in should_run:
             state = GuestState.DOWN
         chips[node.name].append(Chip(vmid, name, state, vmid in at_risk))
         if vmid in orphans and (home := orphans[vmid][0]) != node.name:
             chips[home].append(Chip(vmid, name, GuestState.MOVED, moved_to=node.name))
     return {
-        name: NodeGuests(name, tuple(sorted(found, key=_place)), is_current) for name, found in chips.items()
+        name: NodeGuests(name, tuple(sorted(own, key=_chip_order)), is_current) for name, own in chips.items()
     }
 
 
-def _remembered(reports: Mapping[str, NodeReport]) -> Iterator[Guest]:
+def _last_known_guests(reports: Mapping[str, NodeReport]) -> Iterator[Guest]:
+    """Yield the guests that were last seen on each node, with the status `unknown`."""
     for name, report in reports.items():
-        for one in report.reading.guests:
-            yield Guest(vmid=one.vmid, kind="", node=one.moved_to or name, name=one.name, status="unknown")
+        for guest in report.reading.guests:
+            yield Guest(
+                vmid=guest.vmid, kind="", node=guest.moved_to or name, name=guest.name, status="unknown"
+            )
 
 
 def _is_dead(node: NodeReport) -> bool:
+    """Whether the node is offline, and no operation or maintenance explains that."""
     return node.reading.contact is Contact.OFFLINE and node.health.is_trouble
 
 
-def _state(status: str, node: NodeReport) -> GuestState:
-    """A node that is cut off or silent may still run its guests. Without quorum, a list can be old."""
+def _guest_state(status: str, node: NodeReport) -> GuestState:
+    """Return the state to show for a guest, from its Proxmox VE status and from the contact with its node.
+
+    It is unknown unless the node is offline, or online with quorum: a node that is cut off or silent may
+    still run its guests, and without quorum a list can be old.
+    """
     if node.reading.contact is Contact.OFFLINE:
         return GuestState.DOWN if _is_dead(node) else GuestState.STOPPED
     if node.reading.contact is Contact.ONLINE and node.reading.quorate:
@@ -119,7 +145,8 @@ def _state(status: str, node: NodeReport) -> GuestState:
     return GuestState.UNKNOWN
 
 
-def _place(chip: Chip) -> tuple[bool, bool, int, int]:
+def _chip_order(chip: Chip) -> tuple[bool, bool, int, int]:
+    """Return the sort key of a chip: down guests first, then those at risk, then by state and VMID."""
     return (
         chip.state is not GuestState.DOWN,
         not chip.is_at_risk,

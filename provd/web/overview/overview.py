@@ -22,45 +22,54 @@ from provd.web.updates.pending import pending_of
 from provd.web.updates.schedule import schedule_status
 
 _UNFINISHED = ("guests", "leftovers", "paused")
-"""With these concerns, it may be provd that has left a guest stopped."""
+"""The alerts with which it may be provd that has left a guest stopped."""
 
 
 @frozen(kw_only=True)
 class Overview:
+    """Everything that the Overview shows about the cluster."""
+
     name: str
-    """Of the cluster. It can be empty."""
+    """The name of the cluster. It can be empty."""
     state: Answer
     is_connected: bool
     is_checking: bool
-    """provd has no current look at the nodes, so their tiles are old."""
+    """Whether provd has no current observation of the nodes, so that their tiles are old."""
     attention: Sequence[Row]
     updates: Answer
     update_words: Mapping[str, str]
-    """For the tile of each node."""
+    """The text about pending updates on the tile of each node."""
     updatable: int
+    """The number of nodes that have updates."""
     recovery: Answer
     guests: Mapping[str, NodeGuests]
     timeline: Timeline
 
 
-def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequence[Alert]) -> Overview:
+def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], alerts: Sequence[Alert]) -> Overview:
+    """Build the Overview from stored data: cluster state, attention list, updates, recovery and timeline."""
     watch, monitor, at = parts.monitoring.node_watch, parts.monitoring.cluster_monitor, now()
     survey = monitor.last.survey if monitor.last is not None else None
     forecasts = parts.recovery.forecasts.current()
-    gaps, outcomes = gaps_of(forecasts), worst_outcomes([it for one in forecasts for it in one.scenarios])
-    at_risk = {vmid for vmid, one in outcomes.items() if one not in (Outcome.COMES_BACK, Outcome.EXPENDABLE)}
-    at_risk.update(vmid for one in gaps if one.severity is Severity.OUTDATED for vmid in one.guests)
+    gaps, outcomes = (
+        gaps_of(forecasts),
+        worst_outcomes([scenario for forecast in forecasts for scenario in forecast.scenarios]),
+    )
+    at_risk = {
+        vmid for vmid, outcome in outcomes.items() if outcome not in (Outcome.COMES_BACK, Outcome.EXPENDABLE)
+    }
+    at_risk.update(vmid for gap in gaps if gap.severity is Severity.OUTDATED for vmid in gap.guests)
     services = survey.ha_services or () if survey is not None else ()
     guests = guests_by_node(
         nodes,
         watch.guests.latest,
         known=parts.store.read_cached(known_guests.everyone),
         at_risk=at_risk,
-        failed={one.vmid for one in services if one.state == "error"},
+        failed={service.vmid for service in services if service.state == "error"},
         at=at,
     )
     rows = rows_of(
-        concerns, parts.recovery.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
+        alerts, parts.recovery.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
     )
     created = parts.proxmox.access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
@@ -74,11 +83,11 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         state = answers.of_cluster(
             nodes.values(),
             guests.values(),
-            is_urgent=any(it.is_urgent for it in rows),
-            is_unfinished=any(it.name in _UNFINISHED for it in concerns),
+            is_urgent=any(row.is_urgent for row in rows),
+            is_unfinished=any(alert.name in _UNFINISHED for alert in alerts),
         )
     pending = pending_of(list(nodes.values()), {}, at)
-    vouched = {it.host.hostname for it in pending.rows if it.found.packages or not it.found.held_back}
+    vouched = {row.host.hostname for row in pending.rows if row.found.packages or not row.found.held_back}
     named = created or (survey.cluster if survey is not None else None)
     return Overview(
         name=named.name if named is not None else "",
@@ -87,7 +96,7 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         is_checking=is_checking,
         attention=rows,
         updates=answers.of_updates(nodes.values(), pending, schedule_status(parts)),
-        update_words={name: _update_words(one, is_vouched=name in vouched) for name, one in nodes.items()},
+        update_words={name: _update_words(node, is_vouched=name in vouched) for name, node in nodes.items()},
         updatable=pending.updatable,
         recovery=answers.of_recovery(forecasts, guests.values()),
         guests=guests,
@@ -96,14 +105,18 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
 
 
 def _update_words(node: NodeReport, *, is_vouched: bool) -> str:
-    """A due restart and a pin are also said where provd cannot vouch for the number."""
-    if node.updates is None or isinstance(found := node.updates.updates, str):
+    """Return the text about updates on a node's tile, like `3 updates, with a restart`. Empty if unknown.
+
+    The number appears only if `is_vouched` says that it is reliable. A due reboot and a pinned kernel always
+    do.
+    """
+    if node.updates is None or isinstance(updates := node.updates.updates, str):
         return ""
-    said = [counted(found.count, "update") if found.count else "No updates"] if is_vouched else []
-    if is_vouched and found.count and found.restart_expected:
-        said.append("with a restart")
-    elif found.restart_due:
-        said.append("restart due")
-    if found.pin:
-        said.append("kernel pinned")
-    return capitalized(", ".join(said))
+    phrases = [counted(updates.count, "update") if updates.count else "No updates"] if is_vouched else []
+    if is_vouched and updates.count and updates.restart_expected:
+        phrases.append("with a restart")
+    elif updates.restart_due:
+        phrases.append("restart due")
+    if updates.pin:
+        phrases.append("kernel pinned")
+    return capitalized(", ".join(phrases))

@@ -48,18 +48,18 @@ VIEWS = ("tiles", "table")
 
 ON_A_PAGE = 200
 FEW_HOSTS = 8
-"""So many need no search."""
+"""Up to this number of hosts, the search stays folded."""
 
 
 @frozen(kw_only=True)
 class NodeTile:
-    """What only the tile of a node has."""
+    """The data that a host's tile has only if the host is a cluster node."""
 
     guests: NodeGuests
     is_brief: bool
     updates: str
     step: CurrentStep | None
-    """Of an operation that the state of the host does not show, like an update."""
+    """The current step of an operation that the state of the host does not show, like an update."""
 
 
 TileMacro = Callable[[View, str, RunningSystem | None, NodeTile | None], Markup]
@@ -79,9 +79,13 @@ class Choice:
 
     @classmethod
     def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "Choice":
-        """Unknown values fall back to defaults."""
+        """Parse the filters, order, layout and page from a URL's query.
+
+        Unknown values fall back to defaults.
+        """
 
         def one_of(name: str, words: Sequence[str], otherwise: str) -> str:
+            """Return the query parameter `name` if it is one of `words`, or else `otherwise`."""
             return args[name] if args.get(name) in words else otherwise
 
         view = remembered_view if remembered_view in VIEWS else VIEWS[0]
@@ -95,10 +99,11 @@ class Choice:
         )
 
     def needs_tools(self, hosts: int) -> bool:
-        """Whether search and filters are unfolded."""
+        """Whether the search form is unfolded: there are many hosts, or a search, filter or order is set."""
         return hosts > FEW_HOSTS or bool(self.show or self.q or self.type or self.sort)
 
     def shows(self, host: View) -> bool:
+        """Whether the host matches the state filter, the type filter and every word of the search."""
         return (
             (not self.show or group(host) == self.show)
             and (not self.type or host["server_type"] == self.type)
@@ -106,18 +111,19 @@ class Choice:
         )
 
     def address(self, show: str, page: int = 1) -> str:
-        """The URL of the same choice with another group or page."""
+        """Return the URL of the same choice with another group or page."""
         chosen = asdict(evolve(self, show=show, page=page if page > 1 else 0))
         return f"/?{urlencode({name: value for name, value in chosen.items() if value})}"
 
     def of(self, everyone: Sequence[View]) -> list[View]:
-        """The matching hosts in order."""
+        """Return the hosts that match the filters and the search, in the chosen order."""
         key = cast("Callable[[View], str]", SORTS[self.sort][1])
-        found = [host for host in everyone if self.shows(host)]
-        return sorted(found, key=lambda host: (key(host), natural(str(host["hostname"]))))
+        matching = [host for host in everyone if self.shows(host)]
+        return sorted(matching, key=lambda host: (key(host), natural(str(host["hostname"]))))
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the Overview, provd's first page."""
     routes = Blueprint("grid", __name__)
 
     @routes.get("/")
@@ -133,19 +139,21 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return respond(render(choice))
 
     def content(_: Db, choice: Choice, role: str, moment: tuple[int, int]) -> str:
+        """Render the Overview for `read_cached`. `role` and `moment` only serve as its cache key."""
         return render(choice)
 
     def render(choice: Choice) -> str:
+        """Render the Overview as HTML, with the hosts that `choice` selects."""
         page = pages.open("hosts/hosts.html")
         everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
-        busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
-        renewal = rollout_view(parts) if (latest := parts.updates.rollouts.latest) and latest.active else None
-        queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
+        busy = {operation.host_id: operation for operation in parts.store.read_cached(operations.active)}
+        rollout = rollout_view(parts) if (latest := parts.updates.rollouts.latest) and latest.active else None
+        queued = {node.host_id for node in latest.waiting} - busy.keys() if latest and rollout else set()
         reports = dict(
             sorted(parts.monitoring.node_watch.reports().items(), key=lambda pair: natural(pair[0]))
         )
-        concerns = alerts_of(parts)
-        overview = overview_of(parts, reports, concerns)
+        alerts = alerts_of(parts)
+        overview = overview_of(parts, reports, alerts)
         outlines = [
             outline(
                 host,
@@ -157,8 +165,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         ]
         groups = [group(host) for host in outlines]
         named = {choice.type} - {""}
-        found = choice.of(outlines)
-        shown = found[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
+        matching = choice.of(outlines)
+        shown = matching[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
         at_step = parts.store.read_cached(current_steps)
         nodes = {
             host.id: NodeTile(
@@ -173,12 +181,14 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.knowing({"/updates": overview.updatable}).render(
             tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
             overview=overview,
-            renewal=renewal,
-            last_page=-(-len(found) // ON_A_PAGE),
+            renewal=rollout,
+            last_page=-(-len(matching) // ON_A_PAGE),
             paused=[
-                paused_view(parts, one, everyone.get(one.host_id) or parts.fleet.host(one.host_id))
-                for one in busy.values()
-                if one.paused and one.host_id
+                paused_view(
+                    parts, operation, everyone.get(operation.host_id) or parts.fleet.host(operation.host_id)
+                )
+                for operation in busy.values()
+                if operation.paused and operation.host_id
             ],
             machines=questions(parts),
             counts={name: groups.count(name) for name in GROUPS},
@@ -190,7 +200,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             certificates=certificates(parts),
             existing_node=parts.proxmox.access.section.existing_node,
             takes_password=parts.proxmox.access.exists and parts.proxmox.passwords.is_asked_for,
-            concerns=concerns,
+            concerns=alerts,
             accepted=accepted_views(parts),
         )
 
@@ -198,7 +208,11 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
-    """`erases`: the operation has not erased the host's disk yet, and will. `online`: in the cluster."""
+    """Return the data for the card of a paused operation.
+
+    `erases`: the operation has not erased the host's disk yet, and will. `online`: the host is online in the
+    cluster.
+    """
     return {
         **operation_view(operation),
         "state": host.state,
@@ -210,7 +224,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
 
 @lru_cache(maxsize=ROWS_KNOWN)
 def outline(host: Host, attention: str | None, node: NodeReport | None, guests: NodeGuests | None) -> View:
-    """The fields of a host that a choice needs."""
+    """Return the fields of a host that the Overview needs to filter, search and sort."""
     return {
         "id": host.id,
         "hostname": host.hostname,
@@ -220,7 +234,7 @@ def outline(host: Host, attention: str | None, node: NodeReport | None, guests: 
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "attention": attention,
-        "guests": " ".join(one.name for one in guests.chips) if guests is not None else "",
+        "guests": " ".join(chip.name for chip in guests.chips) if guests is not None else "",
         "health": health_view(node) if node is not None else None,
     }
 
@@ -228,11 +242,12 @@ def outline(host: Host, attention: str | None, node: NodeReport | None, guests: 
 def tiles(
     parts: Parts, shown: Sequence[Host], nodes: Mapping[HostId, NodeTile], queued: Collection[HostId]
 ) -> list[Markup]:
-    """`queued`: the hosts that wait for their turn in a renewal."""
+    """Render the HTML tile of each shown host. `queued` has the hosts that wait in a rollout."""
     records, notes = parts.store.read(lambda db: (records_of(db, shown), notes_of(db, shown)))
     at = "" if wants_fragment() else rfc3339(now())
 
     def of(record: HostRecord) -> Markup:
+        """Render the tile of one host, from the cache if possible."""
         note, system = notes.get(record.host.id, ""), running_system(parts, record.host)
         if system is not None and system.online and record.host.state is State.REGISTERED:
             note = note or "Online in the cluster"
@@ -250,18 +265,23 @@ def tiles(
 def settled_tile(
     record: HostRecord, note: str, system: RunningSystem | None, node: NodeTile | None
 ) -> Markup:
+    """Render the tile of an idle host, and cache it."""
     assert record.settled_view is not None
     return _tile_macro("")(record.settled_view, note, system, node)
 
 
 @lru_cache(maxsize=2)
 def _tile_macro(at: str) -> TileMacro:
-    """If `at` is empty, the browser adds the durations."""
+    """Return the Jinja macro that renders a tile at the time `at`.
+
+    If that is empty, the browser adds the durations.
+    """
     module = environment().get_template("hosts/tile.html").make_module({"now": at})
     return cast("TileMacro", module.tile)  # type: ignore[attr-defined]
 
 
 def searchable(host: View) -> str:
+    """Return the text that the search matches: the host's name, MAC, IP, type and guests, in lower case."""
     return " ".join(
         str(host.get(name) or "") for name in ("hostname", "mac", "ip", "server_type", "guests")
     ).lower()
@@ -269,6 +289,6 @@ def searchable(host: View) -> str:
 
 @lru_cache(maxsize=ROWS_KNOWN)
 def natural(text: str) -> list[tuple[bool, int, str]]:
-    """A sort key that puts pve2 before pve10."""
+    """Return a sort key that puts pve2 before pve10."""
     words = re.findall(r"[0-9]+|[^0-9]+", text.lower())
     return [(word.isdigit(), int(word) if word.isdigit() else 0, word) for word in words]

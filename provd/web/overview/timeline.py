@@ -14,21 +14,24 @@ from provd.store.monitoring.node_history import Presence, Span
 from provd.web.daemon_parts import Parts
 
 MOST_OPERATIONS = 40
-"""Of each node."""
+"""The maximum number of operations on the lane of a node."""
 MOST_LISTED = 20
 _NARROWEST = 0.6
-"""A short outage stays visible."""
+"""The minimum width of an outage or a loss of contact, so that a short one stays visible."""
 _SHAPES = {**dict.fromkeys(BUILDS, "rebuild"), Kind.UPDATE: "update", Kind.RESTART: "update"}
 
 
 @frozen
 class Scale:
+    """The period that the timeline covers, and the unit in which it is labeled."""
+
     unit: str
     period: timedelta
     step: timedelta
     """The picture moves in such steps, so that an open page is rarely sent again."""
 
     def start(self, at: datetime) -> datetime:
+        """Return the time at the left edge of a timeline that ends with the step that contains `at`."""
         into_step = (at - at.replace(minute=0, second=0, microsecond=0)) % self.step
         return at - into_step + self.step - self.period
 
@@ -43,6 +46,8 @@ _SCALES = (
 
 @frozen
 class Bar:
+    """A stretch of a lane in which the node was online, away, silent or offline."""
+
     presence: Presence
     x: float
     width: float
@@ -50,127 +55,153 @@ class Bar:
 
 @frozen
 class Mark:
+    """An event on a lane, such as an update or the beginning of an outage."""
+
     node: str
     at: datetime
     x: float
     text: str
     shape: str = ""
-    """Empty: a bar shows it."""
+    """The symbol that is drawn. Empty: a bar shows the event."""
     href: str = ""
 
 
 @frozen
 class Lane:
+    """The row of one node in the timeline."""
+
     node: str
     bars: Sequence[Bar]
-    """provd did not watch the node between them."""
+    """The periods in which provd watched the node. It did not watch between them."""
     marks: Sequence[Mark]
     summary: str
 
 
 @frozen
 class Timeline:
+    """The recent history of all nodes, with one lane each."""
+
     lanes: Sequence[Lane]
     unit: str
     """A lane is 30 of these long."""
 
     @property
     def has_silence(self) -> bool:
+        """Whether the timeline has a period in which no node answered."""
         return any(bar.presence is Presence.SILENT for lane in self.lanes for bar in lane.bars)
 
     @property
     def latest(self) -> list[Mark]:
+        """The newest events of all lanes, newest first, without duplicates."""
         marks = dict.fromkeys(mark for lane in self.lanes for mark in lane.marks)
-        return sorted(marks, key=lambda one: one.at, reverse=True)[:MOST_LISTED]
+        return sorted(marks, key=lambda mark: mark.at, reverse=True)[:MOST_LISTED]
 
 
 def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Timeline:
-    """It has the shortest scale that shows all, because the first hours would be invisible among 30 days."""
+    """Return the timeline of the nodes' outages and operations, up to the time `at`.
+
+    It has the shortest scale that shows all, because the first hours would be invisible among 30 days.
+    """
     start = _DAYS.start(at)
-    ids = tuple(one.host.id for one in nodes if one.host is not None)
+    ids = tuple(node.host.id for node in nodes if node.host is not None)
     past = parts.store.read_cached(operations.latest_of_each, MOST_OPERATIONS, ids)
-    spans = [one for one in parts.monitoring.node_watch.history.after(start) if one.since <= at]
-    begun = [one.started_at for own in past.values() for one in own] + [one.since for one in spans]
-    scale = next((one for one in _SCALES if one.start(at) <= min(begun, default=at)), _DAYS)
+    spans = [span for span in parts.monitoring.node_watch.history.after(start) if span.since <= at]
+    begun = [op.started_at for own in past.values() for op in own] + [span.since for span in spans]
+    scale = next((scale for scale in _SCALES if scale.start(at) <= min(begun, default=at)), _DAYS)
 
     def lane(node: NodeReport) -> Lane:
         own = past.get(node.host.id, []) if node.host is not None else []
-        return _lane(node, [one for one in spans if one.name == node.name], own, scale, at)
+        return _lane(node, [span for span in spans if span.name == node.name], own, scale, at)
 
-    return Timeline([lane(one) for one in nodes], scale.unit)
+    return Timeline([lane(node) for node in nodes], scale.unit)
 
 
 def _lane(
     node: NodeReport, spans: Sequence[Span], past: Sequence[Operation], scale: Scale, at: datetime
 ) -> Lane:
+    """Build a node's lane: bars for its presence, marks for its operations and outages, and a summary."""
     start = scale.start(at)
 
     def x(moment: datetime) -> float:
+        """Return the position of a time on the lane, from 0 to 100 percent."""
         return round(100 * min(max((moment - start) / scale.period, 0), 1), 1)
 
-    shown = [one for one in past if one.kind in _SHAPES and start <= one.started_at <= at]
+    shown = [op for op in past if op.kind in _SHAPES and start <= op.started_at <= at]
     marks = [
-        Mark(node.name, one.started_at, x(one.started_at), _noun(one), _shape(one), f"/ops/{one.id}")
-        for one in shown
+        Mark(node.name, op.started_at, x(op.started_at), _noun(op), _shape(op), f"/ops/{op.id}")
+        for op in shown
     ]
-    said = [counted(count, noun) for noun, count in Counter(map(_noun, shown)).items()]
+    phrases = [counted(count, noun) for noun, count in Counter(map(_noun, shown)).items()]
     if len(past) == MOST_OPERATIONS and past[0].started_at > start:
-        said.append("earlier operations not shown")
-    seen = [one for one in spans if one.presence is not Presence.SILENT]
-    outages, silences = _joined(seen, Presence.OUTAGE), _joined(spans, Presence.SILENT)
-    for found, among, who, begun, over in (
+        phrases.append("earlier operations not shown")
+    seen = [span for span in spans if span.presence is not Presence.SILENT]
+    outages, silences = _merged_spans(seen, Presence.OUTAGE), _merged_spans(spans, Presence.SILENT)
+    for periods, among, who, begun, over in (
         (outages, seen, node.name, "went offline", "offline"),
         (silences, spans, "provd", "lost contact with the cluster", "no contact with the cluster"),
     ):
-        for one in found:
-            lasts = one.until == among[-1].until and node.reading.away_since is not None
-            text = begun if lasts else f"{over} for {duration((one.until - one.since).total_seconds())}"
-            marks.append(Mark(who, one.since, x(one.since), text))
-    watched = sum((min(one.until, at) - max(one.since, start) for one in seen), timedelta())
-    said.append(_availability(len(outages), len(silences), watched, at - start) if spans else "not watched")
-    bars = dict.fromkeys(_bar(one.presence, x(one.since), x(one.until)) for one in spans)
+        for span in periods:
+            lasts = span.until == among[-1].until and node.reading.away_since is not None
+            text = begun if lasts else f"{over} for {duration((span.until - span.since).total_seconds())}"
+            marks.append(Mark(who, span.since, x(span.since), text))
+    watched = sum((min(span.until, at) - max(span.since, start) for span in seen), timedelta())
+    phrases.append(
+        _availability(len(outages), len(silences), watched, at - start) if spans else "not watched"
+    )
+    bars = dict.fromkeys(_bar(span.presence, x(span.since), x(span.until)) for span in spans)
     # Outages are drawn last, so nothing covers them.
-    drawn = sorted((one for one in bars if one.width), key=lambda one: list(Presence).index(one.presence))
-    return Lane(node.name, drawn, marks, ", ".join(said))
+    drawn = sorted((bar for bar in bars if bar.width), key=lambda bar: list(Presence).index(bar.presence))
+    return Lane(node.name, drawn, marks, ", ".join(phrases))
 
 
 def _bar(presence: Presence, left: float, right: float) -> Bar:
+    """Return the bar between two positions. An outage or a loss of contact is widened until it is visible."""
     width = max(round(right - left, 1), _NARROWEST if presence in (Presence.OUTAGE, Presence.SILENT) else 0)
     return Bar(presence, min(left, round(100 - width, 1)), width)
 
 
-def _joined(spans: Sequence[Span], presence: Presence) -> list[Span]:
-    """A restart of provd does not make two of one."""
+def _merged_spans(spans: Sequence[Span], presence: Presence) -> list[Span]:
+    """Return the spans with this presence, and merge consecutive ones that are less than an hour apart.
+
+    That way, a restart of provd does not turn one outage into two.
+    """
     joined: list[Span] = []
-    for one in spans:
+    for span in spans:
         if (
             joined
-            and joined[-1].presence is one.presence
-            and one.since - joined[-1].until < timedelta(hours=1)
+            and joined[-1].presence is span.presence
+            and span.since - joined[-1].until < timedelta(hours=1)
         ):
-            joined[-1] = evolve(joined[-1], until=one.until)
+            joined[-1] = evolve(joined[-1], until=span.until)
         else:
-            joined.append(one)
-    return [one for one in joined if one.presence is presence]
+            joined.append(span)
+    return [span for span in joined if span.presence is presence]
 
 
 def _availability(outages: int, silences: int, watched: timedelta, whole: timedelta) -> str:
-    said = [counted(outages, "outage")] if outages else []
+    """Return a text like `2 outages, watched for 3 days`.
+
+    It leaves out the watched time if that is at least an hour, and less than an hour short of the `whole`
+    period.
+    """
+    phrases = [counted(outages, "outage")] if outages else []
     if silences:
-        said.append(f"{counted(silences, 'time')} without contact")
-    found = ", ".join(said) or "no outage seen"
+        phrases.append(f"{counted(silences, 'time')} without contact")
+    summary = ", ".join(phrases) or "no outage seen"
     if whole - watched < timedelta(hours=1) <= watched:
-        return found
+        return summary
     hours = watched // timedelta(hours=1)
     length = counted(watched.days, "day") if watched.days else f"{hours} h" if hours else "under 1 h"
-    return f"{found}, watched for {length}"
+    return f"{summary}, watched for {length}"
 
 
 def _noun(operation: Operation) -> str:
+    """Return the label of an operation, like `update`, or `failed update` if it did not succeed."""
     if operation.outcome is Outcome.DONE:
         return operation.noun
     return f"{operation.outcome or 'unfinished'} {operation.noun}"
 
 
 def _shape(operation: Operation) -> str:
+    """Return the symbol of an operation's mark: `rebuild`, `update`, or `failed` (also if cancelled)."""
     return _SHAPES[operation.kind] if operation.outcome in (None, Outcome.DONE) else "failed"

@@ -83,9 +83,11 @@ class InspectionView(TypedDict):
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes that inspect a new machine and install it, and the page Add to cluster."""
     routes = Blueprint("inspection", __name__)
 
     def accepted(operation: Operation) -> Accepted[OperationView]:
+        """Return the 202 response for an operation that has just started."""
         return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
     @routes.post("/api/sightings/<mac>/inspect")
@@ -126,7 +128,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             system, checks = await parts.provisioning.machine_adder.check(host_id, body)
             return {
                 "system": _system_view(system) if system is not None else None,
-                "checks": [preflight_check_view(one) for one in checks],
+                "checks": [preflight_check_view(check) for check in checks],
                 "untested": untested_parts(checks),
             }
         return accepted(await parts.provisioning.machine_adder.install(host_id, body, g.actor))
@@ -160,11 +162,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
+    """Whether the machine has made a PXE boot request since the operation started."""
     last = parts.baremetal.trail.last_of(host.mac)
     return last is not None and last.at > operation.started_at
 
 
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
+    """Return what the inspection has found on a machine, with the proposed file system and disks."""
     configured = parts.provisioning.machine_adder.configured_system(host)
     proposal = parts.provisioning.machine_adder.proposal(host, inspection)
     proposed = inspection.candidates(configured.count)
@@ -180,7 +184,7 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
             inspected_disk_view(disk, inspection.key(disk), selected=disk in proposed)
             for disk in inspection.disks
         ],
-        "systems": [_system_view(one) for one in choices(configured, inspection)],
+        "systems": [_system_view(system) for system in choices(configured, inspection)],
         "proposal": {
             "system": _system_view(proposal.system),
             "disks": [inspection.key(disk) for disk in proposal.disks],
@@ -190,6 +194,7 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
 
 
 def _system_view(system: RootSystem) -> RootSystemView:
+    """Return the API view of a root file system: its type, RAID level and number of disks."""
     return {
         "filesystem": system.filesystem,
         "raid": system.raid,

@@ -31,6 +31,7 @@ class AnswerView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API route that previews a host's answer file."""
     routes = Blueprint("answer", __name__)
 
     @routes.get("/api/hosts/<id:host_id>/answer")
@@ -44,6 +45,10 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def answer_view(parts: Parts, host_id: HostId) -> AnswerView:
+    """Return a preview of the answer file that the Proxmox installer would get for this host.
+
+    The password hash is masked. If there can be no answer file, `problem` says why.
+    """
     host = parts.fleet.host(host_id)
     reported = parts.store.read(lambda db: hardware.get(db, host_id))
     known = reported.hardware if reported is not None else None

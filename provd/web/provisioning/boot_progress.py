@@ -50,7 +50,7 @@ AFTER_ANSWER: tuple[Stop, ...] = (Hop.REPORT, Hop.PHONE_HOME, Goal.READY)
 """The steps after the answer file. A host that joins a cluster has one more."""
 
 SAME_STEP = timedelta(seconds=5)
-"""A step is logged a moment after it was seen."""
+"""The tolerance for matching a logged step with an observed one. It is logged a moment after it was seen."""
 
 
 Place = Literal["done", "here", "expected", "missing", "ahead"]
@@ -107,6 +107,7 @@ class ProgressView(TypedDict):
 
 
 def blueprint(fleet: Fleet, trail: BootTrail, recorder: PacketRecorder) -> Blueprint:
+    """Return the API routes for the steps of a host's PXE boot and for the packet captures."""
     trails = Blueprint("trail", __name__, url_prefix="/api")
 
     @trails.get("/hosts/<id:host_id>/trail")
@@ -122,34 +123,37 @@ def blueprint(fleet: Fleet, trail: BootTrail, recorder: PacketRecorder) -> Bluep
     async def download_host_packets(host_id: HostId) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a host."""
         host = fleet.host(host_id)
-        return _capture(recorder, host.mac, host.hostname)
+        return _pcap_response(recorder, host.mac, host.hostname)
 
     @trails.get("/sightings/<mac>/packets.pcap")
     @endpoint
     async def download_sighting_packets(mac: Mac) -> Annotated[Response, Media(CAPTURE)]:
         """Download the last packets of a discovered machine."""
-        return _capture(recorder, mac, str(mac).replace(":", "-"))
+        return _pcap_response(recorder, mac, str(mac).replace(":", "-"))
 
     return trails
 
 
 def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: Attempt | None) -> TrailView:
-    """`attempt`: the last rebuild."""
+    """Return the steps of a host from PXE boot to its new system: done, expected and missing.
+
+    `attempt` is its last rebuild, whose log supplies the steps unless the installer is booting now.
+    """
     last, boot = trail.last_of(host.mac), trail.boot_of(host.mac)
     if last is not None and host.state is State.PXE_READY and last.at < host.state_since:
         boot = None  # from before the rebuild
     installs = BOOTS[host.state] is Boots.INSTALLER
     missing = boot.missing if boot is not None and installs else None
     if attempt is None or (installs and boot is not None):
-        found = stations(boot, trail.expected_hops if installs else ())
-        found += [station(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
+        steps = stations(boot, trail.expected_hops if installs else ())
+        steps += [station(stop, "ahead") for stop in AFTER_ANSWER] if installs else []
     else:
-        found = stations_of_attempt(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
+        steps = stations_of_attempt(attempt, boot, trail.expected_hops, waits=host.state in SETTLED)
     return {
         "host_id": host.id,
         "mac": str(host.mac),
         "operation": operation_view(attempt.operation) if attempt is not None else None,
-        "stations": found,
+        "stations": steps,
         "missing": {"message": missing.message, "at": rfc3339(missing.at)} if missing else None,
         "last": contact_view(last) if last is not None else None,
         "contacts": [contact_view(heard) for heard in trail.trail_of(host.mac)],
@@ -160,53 +164,56 @@ def trail_view(host: Host, trail: BootTrail, recorder: PacketRecorder, attempt: 
 def stations_of_attempt(
     attempt: Attempt, boot: CurrentBoot | None, expected: tuple[Hop, ...], *, waits: bool
 ) -> list[StationView]:
-    """All steps of an attempt, from its log. `boot` may know how often a step was repeated.
+    """Return all steps of a rebuild attempt, from its log. `boot` may know how often a step was repeated.
 
     `waits`: the operation has not changed its host's state, so no step is expected yet.
     """
     operation, heard = attempt.operation, boot.stations if boot is not None else {}
-    found = []
+    views = []
     for stop in sorted(attempt.passed, key=PLACE.__getitem__):
         here = operation.active and PLACE[stop] == attempt.reached
-        counted = _counted(attempt.passed[stop], heard.get(stop) if isinstance(stop, Hop) else None)
-        found.append(station(stop, "here" if here else "done", counted))
+        counted = _with_repetitions(attempt.passed[stop], heard.get(stop) if isinstance(stop, Hop) else None)
+        views.append(station(stop, "here" if here else "done", counted))
     if operation.outcome is Outcome.DONE:
-        return found
+        return views
     ahead = [stop for stop in (*expected, *AFTER_ANSWER) if PLACE[stop] > attempt.reached]
     following: Place = "missing" if not operation.active else "ahead" if waits else "expected"
     for stop in ahead:
         first = stop is ahead[0]
-        found.append(
+        views.append(
             station(stop, following if first else "ahead", message=operation.detail if first else "")
         )
-    return found
+    return views
 
 
-def _counted(logged: BootStep, seen: BootStep | None) -> BootStep:
-    """The log omits quick repetitions. The trail counts them, if it is of the same boot."""
+def _with_repetitions(logged: BootStep, seen: BootStep | None) -> BootStep:
+    """Return the logged boot step, with the times and count of the observed one if both are of the same boot.
+
+    The log omits quick repetitions, which the trail counts.
+    """
     if seen is None or seen.first - logged.last > SAME_STEP or logged.first - seen.last > SAME_STEP:
         return logged
     return evolve(logged, first=seen.first, last=seen.last, times=max(logged.times, seen.times))
 
 
 def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[StationView]:
-    """The steps of `boot`, and those of `expected` that follow."""
+    """Return the steps that the current PXE boot has passed, and those of `expected` that follow."""
     passed = boot.stations if boot is not None else {}
     reached = ORDER[boot.latest] if boot is not None else -1
     ahead = [hop for hop in expected if ORDER[hop] > reached and hop not in passed]
     watch, missing = (boot.watch, boot.missing) if boot is not None else (None, None)
     awaited = watch.expectation.next if watch else missing.next if missing else ()
     following = next((hop for hop in ahead if hop in awaited), None)
-    found: list[StationView] = []
+    views: list[StationView] = []
     for hop in Hop:
         if hop in passed:
             here = boot is not None and boot.latest is hop
-            found.append(station(hop, "here" if here else "done", passed[hop]))
+            views.append(station(hop, "here" if here else "done", passed[hop]))
         elif hop in ahead:
             place: Place = "ahead" if hop is not following else "expected" if watch else "missing"
             due_at = watch.due_at if watch and place == "expected" else None
-            found.append(station(hop, place, message=_why(place, missing), due_at=due_at))
-    return found
+            views.append(station(hop, place, message=_missing_message(place, missing), due_at=due_at))
+    return views
 
 
 def station(
@@ -217,7 +224,10 @@ def station(
     message: str = "",
     due_at: datetime | None = None,
 ) -> StationView:
-    """`place`: `done`, `here`, `expected` (next, by `expected_by` if that is known), `missing`, `ahead`."""
+    """Return the view of one boot step.
+
+    `place` is `done`, `here`, `expected` (next, by `due_at` if that is known), `missing` or `ahead`.
+    """
     return {
         "hop": stop,
         "title": TITLES[stop],
@@ -229,11 +239,13 @@ def station(
     }
 
 
-def _why(place: Place, missing: Missing | None) -> str:
+def _missing_message(place: Place, missing: Missing | None) -> str:
+    """Return the explanation for a boot step that is missing. Empty for any other step."""
     return missing.message if missing is not None and place == "missing" else ""
 
 
 def contact_view(heard: TimedContact) -> ContactView:
+    """Return the API view of one request that a booting machine made."""
     return {
         "at": rfc3339(heard.at),
         "hop": heard.contact.hop,
@@ -243,6 +255,7 @@ def contact_view(heard: TimedContact) -> ContactView:
 
 
 def progress_view(progress: Progress) -> ProgressView:
+    """Return the API view of a running download: bytes sent, rate and remaining seconds."""
     left = progress.seconds_left
     return {
         "host_id": progress.host_id,
@@ -254,7 +267,11 @@ def progress_view(progress: Progress) -> ProgressView:
     }
 
 
-def _capture(recorder: PacketRecorder, mac: Mac, name: str) -> Response:
+def _pcap_response(recorder: PacketRecorder, mac: Mac, name: str) -> Response:
+    """Return the recorded packets of a MAC address as a pcap download.
+
+    Raises `NotFound` if there are none.
+    """
     if not recorder.count(mac):
         raise NotFound(f"no packets of {name} are on record since provd started")
     response = Response(recorder.pcap(mac), content_type=CAPTURE)

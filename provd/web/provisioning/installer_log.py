@@ -24,6 +24,7 @@ class InstallerLogView(TypedDict):
 
 
 def installer_log_view(store: Store, operation: Operation) -> InstallerLogView:
+    """Return the progress, error and log files that the Proxmox installer has sent during an operation."""
     log = parse_log(store.read(lambda db: installer_logs.of(db, operation.id)))
     return {
         "percent": log.percent,

@@ -1,4 +1,4 @@
-"""A system that the owner installs from a USB stick: the installer sheet, its fingerprint, and a new node."""
+"""The API and the page for a manual installation: the installer sheet, the fingerprint, and the join."""
 
 from collections.abc import Sequence
 from typing import Annotated, TypedDict
@@ -49,6 +49,7 @@ class JoinView(TypedDict):
 
 
 def join_view(request: AddRequest, report: PreflightReport, facts: Facts) -> JoinView:
+    """Return the plan and the preflight checks for joining a manually installed system to the cluster."""
     address = facts.host.options.address
     node = facts.name + (f", with the address {address.cidr}" if address is not None else "")
     return {
@@ -57,19 +58,22 @@ def join_view(request: AddRequest, report: PreflightReport, facts: Facts) -> Joi
         "verdict": report.verdict,
         "message": report.message,
         "overridable": report.overridable,
-        "checks": [preflight_check_view(one) for one in report.checks],
+        "checks": [preflight_check_view(check) for check in report.checks],
         "untested": untested_parts(report.checks),
     }
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes for manual installations: the installer sheet, the fingerprint, and the join."""
     routes = Blueprint("onto", __name__)
 
     def survey() -> Survey | None:
+        """Return the result of the last check of the cluster, or None."""
         last = parts.monitoring.cluster_monitor.last
         return last.survey if last is not None else None
 
     async def new_sheet() -> InstallerSheet:
+        """Return what to enter in the Proxmox installer for a new node."""
         return installer_sheet(await collect.for_new_node(parts.host_os.system_reader, survey()))
 
     @routes.get("/api/hosts/<id:host_id>/installer-sheet")

@@ -54,6 +54,7 @@ class RemovalView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API route that checks what removing a host would do."""
     routes = Blueprint("removal", __name__)
 
     @routes.post("/api/hosts/<id:host_id>/removal-check")
@@ -70,6 +71,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def forgets(parts: Parts, host: Host) -> list[str]:
+    """Return a sentence for each thing that provd deletes or stops tracking when the host is removed."""
     saved, read, name = snapshots_view(parts, host), parts.store.read, host.hostname
     sentences = []
     if saved["snapshots"]:
@@ -81,9 +83,9 @@ def forgets(parts: Parts, host: Host) -> list[str]:
         )
     if read(lambda db: maintenance.is_on(db, host.id)):
         sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
-    if left := read(lambda db: unfinished_steps.of(db, host.id)):
-        sentences.append(f"provd forgets its unfinished steps: {' '.join(one.message for one in left)}")
-    if waiting := ", ".join(str(one.vmid) for one in read(lambda db: guest_orders.of(db, host.id))):
+    if steps := read(lambda db: unfinished_steps.of(db, host.id)):
+        sentences.append(f"provd forgets its unfinished steps: {' '.join(step.message for step in steps)}")
+    if waiting := ", ".join(str(task.vmid) for task in read(lambda db: guest_orders.of(db, host.id))):
         sentences.append(f"provd forgets that these guests need attention: {waiting}.")
     if host.id in read(failback.hosts):
         sentences.append(
@@ -93,12 +95,19 @@ def forgets(parts: Parts, host: Host) -> list[str]:
 
 
 def ends_replacement(parts: Parts, host: Host) -> bool:
-    """A member that provd has not seen online may be dead."""
-    has_snapshot = parts.store.read(lambda db: config_backup.latest(db, host.id)) is not None
-    return has_snapshot and not parts.monitoring.cluster_monitor.has_online(host.hostname)
+    """Whether removing the host deletes a configuration backup that its replacement may need.
+
+    That is so if it has one and was not online at the last check, because such a node may be dead.
+    """
+    has_backup = parts.store.read(lambda db: config_backup.latest(db, host.id)) is not None
+    return has_backup and not parts.monitoring.cluster_monitor.has_online(host.hostname)
 
 
 async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
+    """Check what removing a host would do to its guests, the quorum and provd's records. Changes nothing.
+
+    If it cannot be removed, `problem` says why.
+    """
     host = parts.fleet.host(host_id)
     view = RemovalView(
         hostname=host.hostname,
@@ -127,13 +136,13 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
     except (Conflict, ClusterFailed) as exc:
         return {**view, "problem": f"{str(exc).removesuffix('.')}."}
     view["steps"] = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
-    member = options.member
-    if member is None or survey is None or survey.cluster is None:
+    departing = options.member
+    if departing is None or survey is None or survey.cluster is None:
         return view
-    guests = [one.label for one in survey.guests or () if one.node == member.name]
+    guests = [guest.label for guest in survey.guests or () if guest.node == departing.name]
     if survey.guests is None:
         guests = ["All guests that provd could not read"]
-    rest, moves = survey.cluster.without_node(member.name), options.guests is not Guests.STAY
+    rest, moves = survey.cluster.without_node(departing.name), options.guests is not Guests.STAY
     return {
         **view,
         "member": True,

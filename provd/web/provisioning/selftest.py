@@ -23,6 +23,7 @@ from provd.web.rendering import fragment, wants_fragment
 from provd.web.updates.api import DryRun
 
 SHOWN = 5
+"""The default number of test installations in a list."""
 
 
 class ChoiceView(TypedDict):
@@ -69,6 +70,7 @@ class SelftestList(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that start and show test installations, and destroy their virtual machines."""
     api = Blueprint("selftests", __name__, url_prefix="/api")
     read, starter = parts.store.read, parts.provisioning.selftest_starter
 
@@ -108,7 +110,10 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.before_app_request
     async def keep_test_machines_apart() -> Redirect | None:
-        """Operators can read the host of a test machine, but only its operation changes it."""
+        """Refuse changes to the host of a running test, and redirect its pages to the operation.
+
+        Operators can read that host through the API, but only its operation changes it.
+        """
         host_id = (request.view_args or {}).get("host_id")
         if host_id is None or "visitor" not in g:
             return None
@@ -123,10 +128,12 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def selftest_views(db: Db, limit: int = SHOWN) -> list[SelftestView]:
+    """Return the latest `limit` test installations, and older ones whose machine exists, newest first."""
     return [selftest_view(db, record) for record in selftests.latest(db, limit)]
 
 
 def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
+    """Return the API view of a test installation: its setup, what it has proven, and the state of its VM."""
     test, proof, operation = record.test, record.proof, operations.get(db, record.operation_id)
     return {
         "operation_id": operation.id,
@@ -148,6 +155,7 @@ def selftest_view(db: Db, record: SelftestRecord) -> SelftestView:
 
 
 def _check_view(checked: CheckedSelftest) -> SelftestCheckView:
+    """Return a test installation's dry run: the checks and, unless blocked, where it would run."""
     checks = checks_view(checked.checks)
     if checked.order is None:
         return {"verdict": Result.BLOCKED, "summary": "", "choice": None, "checks": checks}

@@ -51,12 +51,14 @@ class SystemDisksView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show and select the disks on which a rebuild installs."""
     routes = Blueprint("system_disks", __name__, url_prefix="/api/operations")
 
     def view(operation_id: OperationId) -> SystemDisksView:
-        if (found := system_disks_view(parts, operation_id)) is None:
+        """Return the operation's disk selection. Raises `NotFound` if it has none."""
+        if (disks := system_disks_view(parts, operation_id)) is None:
             raise NotFound(f"operation {operation_id} has no record of disks to install on")
-        return found
+        return disks
 
     @routes.get("/<id:operation_id>/system-disks")
     @endpoint
@@ -77,6 +79,10 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksView | None:
+    """Return the machine's disks, which of them a rebuild erases, and any open question about them.
+
+    None if the operation has no record of disks.
+    """
     operation = parts.store.read(lambda db: operations.get(db, operation_id))
     selection = parts.store.read(lambda db: disk_selections.find(db, operation_id))
     if selection is None:
@@ -92,7 +98,7 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
         "disks": [
             inspected_disk_view(disk, key(disk), selected=disk in erased) for disk in selection.latest.disks
         ],
-        "in_the_way": [key(one.disk) for one in obstacles],
+        "in_the_way": [key(obstacle.disk) for obstacle in obstacles],
         "planned": [key(disk) for disk in selection.targets(selection.latest)] if obstacles else [],
         "erase_too": [key(disk) for disk in selection.pending],
         "guests": sorted(stayed),
@@ -100,6 +106,7 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
 
 
 def inspected_disk_view(disk: Disk, key: str, *, selected: bool) -> InspectedDiskView:
+    """Return the API view of a disk that a machine has reported. `selected`: the installer erases it."""
     return {
         "key": key,
         "device": disk.device,

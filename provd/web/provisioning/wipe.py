@@ -107,6 +107,7 @@ class DisksRequest:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that erase the disks of a host and show the certificates of erasure."""
     routes = Blueprint("wipe", __name__, url_prefix="/api")
 
     @routes.get("/hosts/<id:host_id>/wipe")
@@ -163,18 +164,24 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def certificates(parts: Parts, host_id: HostId | None = None) -> list[CertificateView]:
+    """Return the latest certificates of erased disks, newest first, of all hosts or of one."""
+
     def find(db: Db) -> list[CertificateView]:
-        return [certificate(*_wipe(db, one)) for one in wipes.with_certificate(db, MOST_LISTED, host_id)]
+        return [
+            certificate(*_read_wipe(db, operation_id))
+            for operation_id in wipes.with_certificate(db, MOST_LISTED, host_id)
+        ]
 
     return parts.store.read(find)
 
 
 def certificate_of(parts: Parts, operation_id: OperationId) -> CertificateView:
-    """Raises `NotFound` if the operation erases no disks."""
-    return certificate(*parts.store.read(lambda db: _wipe(db, operation_id)))
+    """Return the certificate of the disks that an operation erases. Raises `NotFound` if it erases none."""
+    return certificate(*parts.store.read(lambda db: _read_wipe(db, operation_id)))
 
 
-def _wipe(db: Db, operation_id: OperationId) -> tuple[Operation, Wipe]:
+def _read_wipe(db: Db, operation_id: OperationId) -> tuple[Operation, Wipe]:
+    """Return an operation and its record of erased disks. Raises `NotFound` if it erases none."""
     operation, wipe = operations.get(db, operation_id), wipes.find(db, operation_id)
     if wipe is None:
         raise NotFound(f"operation {operation_id} erases no disks")
@@ -182,6 +189,7 @@ def _wipe(db: Db, operation_id: OperationId) -> tuple[Operation, Wipe]:
 
 
 def certificate(operation: Operation, wipe: Wipe) -> CertificateView:
+    """Return the certificate of an erasure: the machine, who ordered it and when, and each disk's result."""
     machine = wipe.machine
     return {
         "operation_id": operation.id,
@@ -205,6 +213,7 @@ def certificate(operation: Operation, wipe: Wipe) -> CertificateView:
 
 
 def disk_view(disk: WipedDisk) -> WipedDiskView:
+    """Return the API view of a disk in an erasure, with its state, method and verification."""
     return {
         "key": disk.key,
         "device": disk.device,

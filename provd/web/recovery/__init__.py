@@ -1,1 +1,4 @@
-"""The forecast on the page Recovery, and the recovery sheet."""
+"""The API and the pages for a dead node: forecast, recovery sheet, rescue, replacement, failback and move.
+
+The plans and the operations are in `provd.recovery`. Backups of provd itself are in `provd.web.admin`.
+"""

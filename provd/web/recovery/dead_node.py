@@ -1,4 +1,4 @@
-"""What the page of a node says about its death: what it would cost, or what to do now. It asks no node."""
+"""What the page of a node says about its death: what it would cost, or what to do now. It queries no node."""
 
 from collections.abc import Sequence
 from datetime import datetime
@@ -19,24 +19,28 @@ from provd.web.recovery.dead_node_rows import Row, stored_rows
 
 @frozen(kw_only=True)
 class Outage:
+    """What the page of a dead or unreachable node shows about it and its guests."""
+
     since: datetime | None
     is_confirmed: bool
-    """Another node says that it is offline. Otherwise none answers, and its guests may still run."""
+    """Whether another node says that it is offline. Otherwise none answers, and its guests may still run."""
     is_only_node: bool
     lacks_quorum: bool
     warning: str
     """Why it must not be started now."""
     down: int
+    """The number of its guests that are down."""
     rows: Sequence[Row]
     forecast_at: datetime | None
 
     @property
     def is_rescued(self) -> bool:
-        """All its guests are on other nodes, and those need no lower votes."""
+        """Whether the node is confirmed offline, all its guests are on other nodes, and those have quorum."""
         return self.is_confirmed and bool(self.rows) and not self.down and not self.lacks_quorum
 
     @property
     def guest_words(self) -> str:
+        """A sentence that says how many of the node's guests are down, or that they are on other nodes."""
         if not self.down:
             return "Its guests are on other nodes." if self.rows else ""
         verb = "may be" if not self.is_confirmed else "is" if self.down == 1 else "are"
@@ -45,12 +49,17 @@ class Outage:
 
 @frozen
 class Cost:
+    """The forecast's headline and risk for the death of one node."""
+
     headline: str
     risk: Severity | None
 
 
 def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | None:
-    """None: the node may well run, or a maintenance or an operation explains that it is away."""
+    """Return the outage of a node that is offline or does not answer, with its guests.
+
+    None if the node may well run, or a maintenance or an operation explains that it is away.
+    """
     reports = parts.monitoring.node_watch.reports()
     report = reports.get(host.hostname)
     if report is None or not report.health.is_trouble or (running and running.kind is not Kind.GUESTS):
@@ -65,18 +74,25 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | N
         is_only_node=not is_confirmed and len(reports) == 1,
         lacks_quorum=is_confirmed and not reading.quorate,
         warning=report.warning,
-        down=sum(one.is_down for one in reading.guests),
+        down=sum(guest.is_down for guest in reading.guests),
         rows=stored_rows(reading.guests, forecast, now()),
         forecast_at=forecast.at if forecast is not None and forecast.scenarios else None,
     )
 
 
 def cost_of(parts: Parts, host: Host) -> Cost | None:
+    """Return what the death of this node would cost according to the forecast, or None if it has none."""
     forecast = _forecast(parts, host)
     return Cost(words.headline(forecast), risk_of(forecast)) if forecast is not None else None
 
 
 def _forecast(parts: Parts, host: Host) -> NodeForecast | None:
+    """Return the stored recovery forecast for the host's node, or None."""
     return next(
-        (one for one in parts.recovery.forecasts.current() if one.node.lower() == host.hostname), None
+        (
+            forecast
+            for forecast in parts.recovery.forecasts.current()
+            if forecast.node.lower() == host.hostname
+        ),
+        None,
     )

@@ -19,33 +19,45 @@ _KEEP = "Keep the old disk."
 
 @frozen(kw_only=True)
 class Row:
+    """One guest in the table on the page of a dead node."""
+
     vmid: int
     name: str
     source: str = ""
-    """With the age of its data."""
+    """Where the guest would come back from, with the age of that data, or where it is now."""
     loses_since: datetime | None = None
     warning: str = ""
     note: str = ""
     why: str = ""
-    """Why it cannot come, and what helps."""
+    """Why it cannot be rescued, and what helps."""
     action: str = ""
     targets: Mapping[int, str] = field(factory=dict)
-    """The node for each guest that its action rescues: itself, and the servers that it needs."""
+    """The target node of each guest that its action rescues: itself, and the guests that it depends on."""
 
 
 def stored_rows(
     last_known_guests: Sequence[LastGuest], forecast: NodeForecast | None, at: datetime
 ) -> list[Row]:
-    """They assume the worse failure. The order is that of the forecast, which has servers first."""
-    worse, milder = (_foreseen(forecast, one) for one in (Failure.MACHINE, Failure.SYSTEM_DISK))
+    """Return a row for each last known guest of a dead node, saying how the forecast would bring it back.
+
+    The rows assume that the whole machine is lost. Guests that are down come first, in the order of the
+    forecast, which has infrastructure guests first.
+    """
+    worse, milder = (
+        _guest_forecasts(forecast, failure) for failure in (Failure.MACHINE, Failure.SYSTEM_DISK)
+    )
     order, rows = {vmid: place for place, vmid in enumerate(worse)}, []
-    for one in sorted(last_known_guests, key=lambda it: (not it.is_down, order.get(it.vmid, len(order)))):
-        row = Row(vmid=one.vmid, name=one.name)
-        if one.moved_to:
-            row = evolve(row, source=f"It {'runs' if one.runs_there else 'is stopped'} on {one.moved_to}.")
-        elif one.vmid in worse:
-            row = _from_forecast(row, worse[one.vmid], at)
-            if one.vmid in milder and milder[one.vmid].origin is Origin.DATA_DISK:
+    for guest in sorted(
+        last_known_guests, key=lambda guest: (not guest.is_down, order.get(guest.vmid, len(order)))
+    ):
+        row = Row(vmid=guest.vmid, name=guest.name)
+        if guest.moved_to:
+            row = evolve(
+                row, source=f"It {'runs' if guest.runs_there else 'is stopped'} on {guest.moved_to}."
+            )
+        elif guest.vmid in worse:
+            row = _from_forecast(row, worse[guest.vmid], at)
+            if guest.vmid in milder and milder[guest.vmid].origin is Origin.DATA_DISK:
                 row = evolve(row, note="If its data disk has survived, the replacement uses that.")
         else:
             row = evolve(row, warning=f"Its copies are unknown. {_KEEP}")
@@ -53,57 +65,63 @@ def stored_rows(
     return rows
 
 
-def _foreseen(forecast: NodeForecast | None, failure: Failure) -> dict[int, GuestForecast]:
+def _guest_forecasts(forecast: NodeForecast | None, failure: Failure) -> dict[int, GuestForecast]:
+    """Return the forecast for each of the node's own guests after this failure, by VMID, if there is one."""
     if forecast is None or (scenario := forecast.scenario(failure)) is None:
         return {}
-    return {one.vmid: one for one in scenario.guests if one.node == forecast.node}
+    return {guest.vmid: guest for guest in scenario.guests if guest.node == forecast.node}
 
 
 def _from_forecast(row: Row, guest: GuestForecast, at: datetime) -> Row:
+    """Fill a guest's row from its forecast: the copy that it would come from, its age, and what it lacks."""
     if guest.way is Way.NONE:
         return evolve(row, warning=f"No {'known ' if guest.origin is Origin.UNKNOWN else ''}copy. {_KEEP}")
     lacks = [
-        *(one.key for one in guest.volumes if not one.is_saved),
+        *(volume.key for volume in guest.volumes if not volume.is_saved),
         *(loss.key for loss in real_losses(guest.without)),
     ]
     return evolve(
         row,
         source=_with_age(words.source(guest), guest.data_at, at),
         loses_since=guest.data_at,
-        warning=_without(dict.fromkeys(lacks)),
+        warning=_missing_parts_text(dict.fromkeys(lacks)),
         note=f"It needs work by hand. {guest.message}" if guest.way is Way.BY_HAND else "",
     )
 
 
 def obstacles(plan: RescuePlan) -> list[Check]:
-    """What blocks the rescue, apart from the two consents for which its dialog asks."""
+    """Return the checks that block the rescue, apart from the two confirmations for which its dialog asks."""
     asked = {OLD_SYSTEM: plan.needs_word, QUORUM: plan.lowers_votes}
-    return [one for one in plan.checks if one.blocks and not asked.get(one.name)]
+    return [check for check in plan.checks if check.blocks and not asked.get(check.name)]
 
 
 def planned_rows(plan: RescuePlan, last_known_guests: Sequence[LastGuest]) -> list[Row]:
-    """In the order of the plan. Guests that have left without provd follow, since it may not know them."""
-    guests = {one.vmid: one for one in plan.guests}
-    moved = {one.vmid: one for one in last_known_guests if one.moved_to}
+    """Return a row for each guest of a rescue plan, in its order. A blocked plan offers no actions.
+
+    Guests that have left without provd follow, since the plan may not know them.
+    """
+    guests = {guest.vmid: guest for guest in plan.guests}
+    moved = {guest.vmid: guest for guest in last_known_guests if guest.moved_to}
     rows = [
-        _from_plan(one, guests, plan.at, has_moved=one.vmid in moved)
-        for one in sorted(plan.guests, key=lambda it: it.verdict is Verdict.DONE)
+        _from_plan(guest, guests, plan.at, has_moved=guest.vmid in moved)
+        for guest in sorted(plan.guests, key=lambda guest: guest.verdict is Verdict.DONE)
     ]
     if obstacles(plan):
-        rows = [evolve(one, action="") for one in rows]
-    others = [one for one in moved.values() if one.vmid not in guests]
+        rows = [evolve(row, action="") for row in rows]
+    others = [guest for guest in moved.values() if guest.vmid not in guests]
     return rows and [*rows, *stored_rows(others, None, plan.at)]
 
 
 def _from_plan(
     guest: PlannedGuest, guests: Mapping[int, PlannedGuest], at: datetime, *, has_moved: bool
 ) -> Row:
+    """Return the row for a guest of a rescue plan: its source, losses, notes and the label of its button."""
     row = Row(vmid=guest.vmid, name=guest.name)
     if guest.verdict is Verdict.CANNOT_COME:
         return evolve(row, warning=f"Cannot be rescued. {_KEEP}", why=f"{guest.message} {guest.advice}")
     if guest.source is None:
         return evolve(row, source=guest.message)
-    targets = _with_servers(guest, guests)
+    targets = _targets_with_dependencies(guest, guests)
     # The row's action leaves out all other guests, so also those for which a stopped server would start.
     starts = any(vmid in targets for vmid in guest.starts_for) if guest.starts_for else guest.starts
     source, verb, notes = "Replica", "Start on" if starts else "Move to", []
@@ -127,23 +145,26 @@ def _from_plan(
         row,
         source=_with_age(source, guest.data_at, at),
         loses_since=guest.data_at,
-        warning=_without([loss.key for loss in real_losses(guest.losses)]),
+        warning=_missing_parts_text([loss.key for loss in real_losses(guest.losses)]),
         note=" ".join(notes),
         action="" if guest.verdict is Verdict.BY_HA else f"{verb} {guest.target}…",
         targets=targets,
     )
 
 
-def _with_servers(guest: PlannedGuest, guests: Mapping[int, PlannedGuest]) -> dict[int, str]:
-    found = {guest.vmid: guest.target}
+def _targets_with_dependencies(guest: PlannedGuest, guests: Mapping[int, PlannedGuest]) -> dict[int, str]:
+    """Return the target node of the guest, and of all guests that must run before it, by VMID."""
+    targets = {guest.vmid: guest.target}
     for vmid in guest.after:
-        found |= _with_servers(guests[vmid], guests)
-    return found
+        targets |= _targets_with_dependencies(guests[vmid], guests)
+    return targets
 
 
 def _with_age(source: str, data_at: datetime | None, at: datetime) -> str:
+    """Append the age of the data to the name of its source, like `Replica, 5 min old`, if it is known."""
     return f"{source}, {age(data_at, at)} old" if data_at else source
 
 
-def _without(keys: Collection[str]) -> str:
+def _missing_parts_text(keys: Collection[str]) -> str:
+    """Return a sentence that names the volumes or devices that a guest comes back without. Empty if none."""
     return f"Comes without {listed(keys)}." if keys else ""

@@ -1,4 +1,4 @@
-"""The return of rescued guests, and the choice between two copies of a volume."""
+"""The API for failback: the return of rescued guests, and the choice between two copies of a volume."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -71,57 +71,68 @@ class OldVolumes:
 
 
 def online_nodes(parts: Parts) -> set[str]:
-    """At the last check of the cluster, in lower case."""
+    """Return the lower-case names of the nodes that were online at the last check of the cluster."""
     last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None
-    return {one.name.lower() for one in cluster.nodes if one.online} if cluster is not None else set()
+    return {node.name.lower() for node in cluster.nodes if node.online} if cluster is not None else set()
 
 
 def return_card(parts: Parts, host: Host) -> dict[str, object]:
-    """Empty: the page of the host offers no return."""
+    """Return the data for the card that offers to return a node's rescued guests: their names and counts.
+
+    Empty if the host has no rescued guests or old volumes, or is not online.
+    """
     read = parts.store.read
     if host.id not in parts.store.read_cached(failback.hosts) or host.hostname not in online_nodes(parts):
         return {}
     guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
-    names = listed([guest_label(one.vmid, one.name) for one in guests.values()])
+    names = listed([guest_label(guest.vmid, guest.name) for guest in guests.values()])
     return {"guests": len(guests), "names": names, "volumes": len(spares)}
 
 
-async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
+async def _plan_failback(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
+    """Query the node, save the observation, and return the failback plan for these guests and old volumes.
+
+    Raises `Conflict` if the host is busy or cannot be queried.
+    """
     read, admin = parts.store.read, parts.recovery.replace_starter.reader.old_system.admin
     if host.id not in read(failback.hosts):
         return {"guests": [], "volumes": []}
 
     def require_idle(db: Db) -> None:
+        """Raise `Conflict` if an operation runs on the host."""
         if busy := operations.busy(db, host):
             raise Conflict(busy)
 
     def save(change: Change) -> None:
+        """Store the observation of the node, unless an operation has started on it meanwhile."""
         require_idle(change.db)  # A return that has begun meanwhile renames volumes.
-        save_observation(change.db, host.id, look)
+        save_observation(change.db, host.id, observation)
 
     guests, spares = read(lambda db: (failback.of(db, host.id), failback.spares(db, host.id)))
     try:
         read(require_idle)
-        look = await observe_home(admin, host, [*guests.values(), *(one.guest for one in spares)])
+        observation = await observe_home(admin, host, [*guests.values(), *(spare.guest for spare in spares)])
     except Conflict as exc:
-        if recorded := [one.volume.name for one in read(lambda db: failback.old_volumes(db, host.id))]:
+        if recorded := [spare.volume.name for spare in read(lambda db: failback.old_volumes(db, host.id))]:
             note = f"provd has recorded these old volumes on it: {listed(recorded, 20)}"
             raise Conflict(f"{str(exc).removesuffix('.')}. {note}") from exc
         raise
     await parts.fleet.change(save)
-    planner = read(lambda db: record.planner_for(db, host.id, look, admin, parts.baremetal.protection))
-    names = {one.volume.name for one in read(lambda db: failback.spares(db, host.id))}
+    planner = read(lambda db: record.planner_for(db, host.id, observation, admin, parts.baremetal.protection))
+    names = {spare.volume.name for spare in read(lambda db: failback.spares(db, host.id))}
     old = read(lambda db: failback.old_volumes(db, host.id))
     return {
         "guests": [
-            _guest_view(one) for one in await planner.planned_failbacks([guests[vmid] for vmid in vmids])
+            _guest_view(planned)
+            for planned in await planner.planned_failbacks([guests[vmid] for vmid in vmids])
         ],
-        "volumes": [_volume_view(one, planner, is_spare=one.volume.name in names) for one in old],
+        "volumes": [_volume_view(spare, planner, is_spare=spare.volume.name in names) for spare in old],
     }
 
 
 def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
+    """Return the API view of one guest's planned failback."""
     return {
         "vmid": planned_failback.guest.vmid,
         "name": planned_failback.guest.name,
@@ -136,17 +147,21 @@ def _guest_view(planned_failback: PlannedFailback) -> ReturningGuestView:
 
 
 def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolumeView:
-    guest, old, look = spare.guest, spare.volume, planner.look
-    stored = look.stored(guest)
-    in_use = next((one.name for one in (stored.disks if stored else ()) if one.key == old.key), None)
+    """Return the API view of a rescued guest's old volume: what replaces it, and whether it can be used."""
+    guest, old, observation = spare.guest, spare.volume, planner.look
+    stored = observation.stored(guest)
+    in_use = next((disk.name for disk in (stored.disks if stored else ()) if disk.key == old.key), None)
     can_use = (
-        is_spare and stored is not None and stored.node == look.home.node and bool(look.home.has(old.name))
+        is_spare
+        and stored is not None
+        and stored.node == observation.home.node
+        and bool(observation.home.has(old.name))
     )
-    message = _comparison(spare, look, in_use)
+    message = _comparison(spare, observation, in_use)
     if can_use and (clients := ", ".join(map(str, planner.clients(guest.vmid)))):
         message += f" A change also restarts the guests that use its storage: {clients}."
-    if is_spare and stored is not None and stored.node != look.home.node:
-        message += f" To use the old one, first migrate the guest to {look.home.node}."
+    if is_spare and stored is not None and stored.node != observation.home.node:
+        message += f" To use the old one, first migrate the guest to {observation.home.node}."
     return {
         "volume": old.name,
         "vmid": guest.vmid,
@@ -160,11 +175,12 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
     }
 
 
-def _comparison(spare: Spare, look: HomeObservation, in_use: str | None) -> str:
-    guest, stored = spare.guest, look.stored(spare.guest)
+def _comparison(spare: Spare, observed: HomeObservation, in_use: str | None) -> str:
+    """Return the sentences that compare a rescued guest's old volume with the volume that it uses now."""
+    guest, stored = spare.guest, observed.stored(spare.guest)
     state = "was created or changed after" if spare.volume.is_newer else "has the data from before"
-    old = f"{spare.volume.name} on {look.home.node} {state} the rescue of {guest.at:%F %R} UTC."
-    if not look.home.has(spare.volume.name):
+    old = f"{spare.volume.name} on {observed.home.node} {state} the rescue of {guest.at:%F %R} UTC."
+    if not observed.home.has(spare.volume.name):
         old += " Its storage does not answer, so it may be gone."
     if stored is None or in_use is None:
         return f"{old} The guest {'has nothing in its place' if stored else 'no longer exists'}."
@@ -175,6 +191,8 @@ def _comparison(spare: Spare, look: HomeObservation, in_use: str | None) -> str:
 
 
 def add_routes(api: Blueprint, parts: Parts) -> None:
+    """Add the API routes that return rescued guests, let them stay, and discard their old volumes."""
+
     @api.post("/hosts/<id:host_id>/return")
     @endpoint
     async def return_rescued_guests(
@@ -186,7 +204,7 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             operation = await parts.operations.start(host_id, Kind.HOMECOMING, g.actor, options)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         host = parts.fleet.host(host_id)
-        view = await _plan(parts, host, parts.store.read(lambda db: resolved(db, host, body)).guests)
+        view = await _plan_failback(parts, host, parts.store.read(lambda db: resolved(db, host, body)).guests)
         return (
             fragment("hosts/host/return-form.html", plan=view, name=host.hostname)
             if wants_fragment()

@@ -28,6 +28,7 @@ class ExpendableRequest:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show and refresh the recovery forecast, and mark guests as expendable."""
     routes = Blueprint("forecast", __name__, url_prefix="/api/recovery")
 
     @routes.get("/forecast")
@@ -44,7 +45,7 @@ def blueprint(parts: Parts) -> Blueprint:
         It changes nothing in the cluster. A node that cannot be checked keeps its last result, with
         `problem`. The status is 409 while an operation runs.
         """
-        names = {one.hostname for one in parts.store.read_cached(hosts.everyone)}
+        names = {host.hostname for host in parts.store.read_cached(hosts.everyone)}
         if body.host and body.host.lower() not in names:
             _view(parts, body.host)  # A typo is refused before it wakes any disk.
         await parts.recovery.forecasts.check()
@@ -73,9 +74,13 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _view(parts: Parts, host: str | None = None) -> RecoveryForecastView:
+    """Return the stored recovery forecast of all nodes, or of `host`.
+
+    Raises `NotFound` for an unknown node.
+    """
     everyone = parts.recovery.forecasts.current()
-    found = [one for one in everyone if not host or one.node.lower() == host.lower()]
-    if host and not found:
-        known = listed([one.node for one in everyone], 20) or "none"
+    chosen = [forecast for forecast in everyone if not host or forecast.node.lower() == host.lower()]
+    if host and not chosen:
+        known = listed([forecast.node for forecast in everyone], 20) or "none"
         raise NotFound(f"{host[:80]!r} is not a node of the cluster. provd knows {known}")
-    return forecast_view(found, parts.recovery.forecasts.marks())
+    return forecast_view(chosen, parts.recovery.forecasts.marks())

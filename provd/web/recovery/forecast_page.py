@@ -1,4 +1,4 @@
-"""The page Recovery. It shows stored results, and asks no node."""
+"""The page Recovery. It shows stored results, and queries no node."""
 
 from datetime import timedelta
 from hashlib import blake2b
@@ -18,6 +18,7 @@ from provd.web.rendering import Pages
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the page Recovery."""
     routes = Blueprint("recovery_page", __name__)
 
     @routes.get("/recovery")
@@ -28,7 +29,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             parts.admin.self_backup.copies.state.recovered_at,
         )
         reports = parts.monitoring.node_watch.reports()
-        offline = {name for name, one in reports.items() if one.health.status is Status.OFFLINE}
+        offline = {name for name, report in reports.items() if report.health.status is Status.OFFLINE}
         gaps = parts.recovery.forecasts.gaps(forecasts)
         nodes = node_rows(forecasts, gaps)
         return page.draw(
@@ -37,10 +38,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             with_gaps=len(at_risk(forecasts)),
             stakes=stakes(nodes),
             # An anchor stays the same when other gaps close, so that open folds stay with their gap.
-            gaps={one: _anchor(one.name, one.subject, one.message, one.advice, *one.nodes) for one in gaps},
-            checked_at=max((one.at for one in forecasts if one.scenarios), default=None),
-            is_pending=all(one.problem == NOT_YET for one in forecasts),
-            host_ids={one.hostname: one.id for one in parts.store.read(hosts.everyone)},
+            gaps={gap: _anchor(gap.name, gap.subject, gap.message, gap.advice, *gap.nodes) for gap in gaps},
+            checked_at=max((forecast.at for forecast in forecasts if forecast.scenarios), default=None),
+            is_pending=all(forecast.problem == NOT_YET for forecast in forecasts),
+            host_ids={host.hostname: host.id for host in parts.store.read(hosts.everyone)},
             recovery=recovery_view(parts),
             just_recovered=recovered is not None and now() - recovered < timedelta(days=1),
             connected=parts.proxmox.access.credentials.key is not None,
@@ -50,4 +51,5 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def _anchor(*texts: str) -> str:
+    """Return a stable HTML ID for a recovery gap, from a hash of its texts."""
     return f"gap-{blake2b(ascii(texts).encode(), digest_size=6).hexdigest()}"

@@ -26,10 +26,13 @@ from provd.domain.text.wording import age
 T = TypeVar("T")
 
 _SCALE = (60, 3600, 86_400, 7 * 86_400, 30 * 86_400)
+"""The bounds of the four parts of an age bar, in seconds."""
 
 
 @frozen
 class Age:
+    """The age of a backup or replica, as text and as a bar."""
+
     text: str
     bar: tuple[int, ...] = ()
     """How full the parts up to an hour, a day, a week and a month are, in percent."""
@@ -37,6 +40,8 @@ class Age:
 
 @frozen
 class Volume:
+    """A volume of a guest that would not come back, or is marked as expendable."""
+
     key: str
     name: str
     origin: Origin
@@ -46,109 +51,139 @@ class Volume:
 
 @frozen(kw_only=True)
 class ShownRecovery:
+    """How a guest would come back after a failure, as the page shows it."""
+
     outcome: Outcome
     source: str
     target: str
     age: Age
     is_outdated: bool
     volumes: tuple[Volume, ...]
-    """Those in no copy, and those that are marked."""
+    """The volumes that are in no backup or replica, and those that are marked as expendable."""
     notes: tuple[str, ...]
 
 
 @frozen(kw_only=True)
 class GuestRow:
+    """One guest in the forecast of a node."""
+
     guest: GuestForecast
     fates: Sequence[tuple[str, ShownRecovery]]
-    """Each with the failure after which it applies. Empty text: after both."""
+    """Its recoveries, each with the failure after which it applies. Empty text: after both."""
     outcome: Outcome
-    """The worse one."""
+    """The worse of its outcomes after the two failures."""
     is_exposed: bool
+    """Whether it would not simply come back, or only from outdated data."""
     gap: Gap | None
 
 
 @frozen(kw_only=True)
 class NodeRow:
+    """The forecast of one node, arranged for the page Recovery."""
+
     forecast: NodeForecast
     headline: str
     risk: Severity | None
     guests: Sequence[GuestRow]
     settings: Age | None
+    """The age of its configuration backup. None: it has none."""
     stops: Sequence[tuple[str, Effect]]
     obstacles: Sequence[tuple[str, Effect]]
     fits: Sequence[tuple[str, str]]
 
 
 def node_rows(forecasts: Sequence[NodeForecast], gaps: Sequence[Gap]) -> list[NodeRow]:
-    """The worst comes first."""
-    rows = [_node(one, [gap for gap in gaps if one.node in gap.nodes]) for one in forecasts]
+    """Return a row for each node's forecast, the worst first."""
+    rows = [
+        _node_row(forecast, [gap for gap in gaps if forecast.node in gap.nodes]) for forecast in forecasts
+    ]
     return sorted(rows, key=_rank)
 
 
 def bar(moment: datetime, at: datetime) -> tuple[int, ...]:
+    """Return how full the four parts of an age bar are, in percent, for data from `moment`.
+
+    The parts end at an hour, a day, a week and a month. Each is logarithmic.
+    """
     seconds = max((at - moment).total_seconds(), 2 * _SCALE[0])
     shares = (log(seconds / low, high / low) for low, high in pairwise(_SCALE))
-    return tuple(round(100 * min(max(one, 0), 1)) for one in shares)
+    return tuple(round(100 * min(max(share, 0), 1)) for share in shares)
 
 
 def _rank(row: NodeRow) -> tuple[int, ...]:
+    """Return the sort key of a node: the worst risk first, then the most lost and incomplete guests."""
     outcomes = list(words.worst_outcomes(row.forecast.scenarios).values())
-    losses = (-outcomes.count(one) for one in (Outcome.LOST, Outcome.INCOMPLETE))
+    losses = (-outcomes.count(outcome) for outcome in (Outcome.LOST, Outcome.INCOMPLETE))
     return ((row.risk or Severity.NOTE).rank, *losses)
 
 
-def _node(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
+def _node_row(forecast: NodeForecast, gaps: Sequence[Gap]) -> NodeRow:
+    """Return the row for one node's forecast, with its guests sorted worst first."""
     scenarios, saved, at = forecast.scenarios, forecast.settings_at, forecast.at
     guests = defaultdict[int, dict[Failure, GuestForecast]](dict)
     for scenario in scenarios:
         for guest in scenario.guests:
             guests[guest.vmid][scenario.failure] = guest
     outcomes = words.worst_outcomes(scenarios)
-    rows = [_guest(cases, outcomes[vmid], at, gaps) for vmid, cases in guests.items()]
+    rows = [_guest_row(cases, outcomes[vmid], at, gaps) for vmid, cases in guests.items()]
     return NodeRow(
         forecast=forecast,
         headline=words.headline(forecast),
         risk=risk_of(forecast),
-        guests=sorted(rows, key=lambda one: (list(Outcome).index(one.outcome), not one.is_exposed)),
+        guests=sorted(rows, key=lambda row: (list(Outcome).index(row.outcome), not row.is_exposed)),
         settings=Age(age(saved, at), bar(saved, at)) if saved else None,
-        stops=_together((one.failure, it) for one in scenarios for it in one.stops),
-        obstacles=_together((one.failure, it) for one in scenarios for it in one.obstacles),
-        fits=_together((one.failure, words.ROOM[one.fits]) for one in scenarios if one.guests),
+        stops=_label_by_failure(
+            (scenario.failure, effect) for scenario in scenarios for effect in scenario.stops
+        ),
+        obstacles=_label_by_failure(
+            (scenario.failure, effect) for scenario in scenarios for effect in scenario.obstacles
+        ),
+        fits=_label_by_failure(
+            (scenario.failure, words.ROOM[scenario.fits]) for scenario in scenarios if scenario.guests
+        ),
     )
 
 
-def _guest(
+def _guest_row(
     cases: dict[Failure, GuestForecast], outcome: Outcome, at: datetime, gaps: Sequence[Gap]
 ) -> GuestRow:
+    """Return the row for one guest, from its forecast for each failure.
+
+    An exposed guest gets its first gap.
+    """
     guest = next(iter(cases.values()))
-    fates = _together((failure, _fate(one, at)) for failure, one in cases.items())
-    is_exposed = any(one.outcome is not Outcome.COMES_BACK or one.is_outdated for _, one in fates)
-    gap = next((one for one in gaps if guest.vmid in one.guests), None)
+    recoveries = _label_by_failure((failure, _shown_recovery(case, at)) for failure, case in cases.items())
+    is_exposed = any(shown.outcome is not Outcome.COMES_BACK or shown.is_outdated for _, shown in recoveries)
+    gap = next((gap for gap in gaps if guest.vmid in gap.guests), None)
     return GuestRow(
-        guest=guest, fates=fates, outcome=outcome, is_exposed=is_exposed, gap=gap if is_exposed else None
+        guest=guest, fates=recoveries, outcome=outcome, is_exposed=is_exposed, gap=gap if is_exposed else None
     )
 
 
-def _fate(guest: GuestForecast, at: datetime) -> ShownRecovery:
+def _shown_recovery(guest: GuestForecast, at: datetime) -> ShownRecovery:
+    """Return a guest's recovery after one failure for the page: outcome, source, target and data age."""
     comes = guest.way is not Way.NONE
     return ShownRecovery(
         outcome=guest.outcome,
         source=words.source(guest),
         target=words.target(guest),
         age=Age(words.data_age(guest, at), bar(guest.data_at, at) if comes and guest.data_at else ()),
-        is_outdated=any(one.cause and one.is_saved and not one.is_expendable for one in guest.volumes),
+        is_outdated=any(
+            volume.cause and volume.is_saved and not volume.is_expendable for volume in guest.volumes
+        ),
         volumes=tuple(
-            Volume(one.key, one.name, one.origin, one.is_expendable, words.exposure(one))
-            for one in words.exposed(guest)
+            Volume(volume.key, volume.name, volume.origin, volume.is_expendable, words.exposure(volume))
+            for volume in words.exposed(guest)
         ),
         notes=tuple(words.notes(guest)),
     )
 
 
-def _together(found: Iterable[tuple[Failure, T]]) -> list[tuple[str, T]]:
+def _label_by_failure(pairs: Iterable[tuple[Failure, T]]) -> list[tuple[str, T]]:
+    """Merge equal items, and label each with the failure after which it applies. Empty label: after both."""
     failures = defaultdict[T, set[Failure]](set)
-    for failure, one in found:
-        failures[one].add(failure)
+    for failure, item in pairs:
+        failures[item].add(failure)
     return [
-        ("" if when == set(Failure) else words.FAILURES[min(when)], one) for one, when in failures.items()
+        ("" if when == set(Failure) else words.FAILURES[min(when)], item) for item, when in failures.items()
     ]

@@ -153,126 +153,140 @@ class RecoverySummaryView(TypedDict):
     """The nodes without a current result."""
 
 
-def summary_view(found: Sequence[NodeForecast]) -> RecoverySummaryView | None:
-    if not found:
+def summary_view(forecasts: Sequence[NodeForecast]) -> RecoverySummaryView | None:
+    """Return the forecast in brief: one message, and the nodes at risk or unchecked.
+
+    None without forecasts.
+    """
+    if not forecasts:
         return None
-    unchecked = [one.node for one in found if one.problem]
-    return {"message": words.overall(found), "at_risk": words.at_risk(found), "unchecked": unchecked}
+    unchecked = [forecast.node for forecast in forecasts if forecast.problem]
+    return {"message": words.overall(forecasts), "at_risk": words.at_risk(forecasts), "unchecked": unchecked}
 
 
-def forecast_view(found: Sequence[NodeForecast], marks: Sequence[Mark]) -> RecoveryForecastView:
-    nodes = [_node(one) for one in found]
-    risks = [one["risk"] for one in nodes] or [Severity.UNKNOWN]
+def forecast_view(forecasts: Sequence[NodeForecast], marks: Sequence[Mark]) -> RecoveryForecastView:
+    """Return the API view of the recovery forecast: the worst risk, nodes, gaps and expendable guests."""
+    nodes = [_node_view(forecast) for forecast in forecasts]
+    risks = [node["risk"] for node in nodes] or [Severity.UNKNOWN]
     return {
-        "risk": next((one for one in Severity if one in risks), None),
+        "risk": next((severity for severity in Severity if severity in risks), None),
         "nodes": nodes,
-        "gaps": [_gap(one) for one in gaps_of(found)],
-        "expendable": [_mark(one) for one in marks],
+        "gaps": [_gap_view(gap) for gap in gaps_of(forecasts)],
+        "expendable": [_expendable_view(mark) for mark in marks],
     }
 
 
-def _node(one: NodeForecast) -> NodeForecastView:
+def _node_view(forecast: NodeForecast) -> NodeForecastView:
+    """Return the API view of what would happen if this node died."""
     return {
-        "node": one.node,
-        "at": rfc3339(one.at),
-        "risk": risk_of(one),
-        "headline": words.headline(one),
-        "problem": one.problem,
-        "scenarios": [_scenario(it) for it in one.scenarios],
-        "settings_at": _time(one.settings_at),
-        "lowers_votes": one.lowers_votes,
-        "backup_places": [_place(it) for it in one.backup_places],
+        "node": forecast.node,
+        "at": rfc3339(forecast.at),
+        "risk": risk_of(forecast),
+        "headline": words.headline(forecast),
+        "problem": forecast.problem,
+        "scenarios": [_scenario_view(scenario) for scenario in forecast.scenarios],
+        "settings_at": _time(forecast.settings_at),
+        "lowers_votes": forecast.lowers_votes,
+        "backup_places": [_backup_place_view(place) for place in forecast.backup_places],
     }
 
 
-def _scenario(one: Scenario) -> ScenarioView:
+def _scenario_view(scenario: Scenario) -> ScenarioView:
+    """Return the API view of the forecast for one kind of failure of a node."""
     return {
-        "failure": one.failure,
-        "guests": [_guest(it) for it in one.guests],
-        "stops": [_effect(it) for it in one.stops],
-        "obstacles": [_effect(it) for it in one.obstacles],
-        "fits": one.fits,
+        "failure": scenario.failure,
+        "guests": [_guest_view(guest) for guest in scenario.guests],
+        "stops": [_effect_view(effect) for effect in scenario.stops],
+        "obstacles": [_effect_view(effect) for effect in scenario.obstacles],
+        "fits": scenario.fits,
     }
 
 
-def _guest(one: GuestForecast) -> GuestForecastView:
+def _guest_view(guest: GuestForecast) -> GuestForecastView:
+    """Return the API view of whether and how a guest would come back."""
     return {
-        "vmid": one.vmid,
-        "kind": one.kind,
-        "name": one.name,
-        "node": one.node,
-        "identity": one.identity,
-        "runs": one.runs,
-        "outcome": one.outcome,
-        "origin": one.origin,
-        "data_at": _time(one.data_at),
-        "way": one.way,
-        "target": one.target,
-        "backup": one.backup,
-        "volumes": [_volume(it) for it in one.volumes],
-        "without": [{"key": it.key, "reason": it.reason} for it in one.without],
-        "after": one.after,
-        "message": one.message,
-        "is_expendable": one.is_expendable,
+        "vmid": guest.vmid,
+        "kind": guest.kind,
+        "name": guest.name,
+        "node": guest.node,
+        "identity": guest.identity,
+        "runs": guest.runs,
+        "outcome": guest.outcome,
+        "origin": guest.origin,
+        "data_at": _time(guest.data_at),
+        "way": guest.way,
+        "target": guest.target,
+        "backup": guest.backup,
+        "volumes": [_volume_view(volume) for volume in guest.volumes],
+        "without": [{"key": loss.key, "reason": loss.reason} for loss in guest.without],
+        "after": guest.after,
+        "message": guest.message,
+        "is_expendable": guest.is_expendable,
     }
 
 
-def _volume(one: VolumeForecast) -> VolumeForecastView:
+def _volume_view(volume: VolumeForecast) -> VolumeForecastView:
+    """Return the API view of where a volume's data would come back from."""
     return {
-        "key": one.key,
-        "name": one.name,
-        "origin": one.origin,
-        "data_at": _time(one.data_at),
-        "older_backup": one.older_backup,
-        "survives": one.survives,
-        "cause": {"reason": it.reason, "subject": it.subject, "storage": it.storage}
-        if (it := one.cause)
+        "key": volume.key,
+        "name": volume.name,
+        "origin": volume.origin,
+        "data_at": _time(volume.data_at),
+        "older_backup": volume.older_backup,
+        "survives": volume.survives,
+        "cause": {"reason": cause.reason, "subject": cause.subject, "storage": cause.storage}
+        if (cause := volume.cause)
         else None,
-        "is_expendable": one.is_expendable,
+        "is_expendable": volume.is_expendable,
     }
 
 
-def _effect(one: Effect | Gap) -> EffectView:
+def _effect_view(effect: Effect | Gap) -> EffectView:
+    """Return the API view of a consequence of a node's death, or of the same fields of a gap."""
     return {
-        "name": one.name,
-        "severity": one.severity,
-        "message": one.message,
-        "advice": one.advice,
-        "href": one.href,
-        "guests": one.guests,
+        "name": effect.name,
+        "severity": effect.severity,
+        "message": effect.message,
+        "advice": effect.advice,
+        "href": effect.href,
+        "guests": effect.guests,
     }
 
 
-def _gap(one: Gap) -> GapView:
+def _gap_view(gap: Gap) -> GapView:
+    """Return the API view of a recovery gap, with the commands that close it."""
     return {
-        **_effect(one),
-        "subject": one.subject,
-        "commands": [{"node": it.node, "line": it.line} for it in one.commands],
-        "nodes": one.nodes,
+        **_effect_view(gap),
+        "subject": gap.subject,
+        "commands": [{"node": command.node, "line": command.line} for command in gap.commands],
+        "nodes": gap.nodes,
     }
 
 
-def _place(one: BackupPlace) -> BackupPlaceView:
+def _backup_place_view(place: BackupPlace) -> BackupPlaceView:
+    """Return the API view of a backup storage, with the failures that it survives."""
     return {
-        "storage": one.storage,
-        "kind": one.kind,
-        "location": one.location,
-        "survives": one.survives,
-        "servers": one.servers,
-        "is_encrypted": one.is_encrypted,
+        "storage": place.storage,
+        "kind": place.kind,
+        "location": place.location,
+        "survives": place.survives,
+        "servers": place.servers,
+        "is_encrypted": place.is_encrypted,
     }
 
 
-def _mark(one: Mark) -> ExpendableView:
+def _expendable_view(mark: Mark) -> ExpendableView:
+    """Return the API view of a guest or volume that the owner has marked as expendable."""
     return {
-        "vmid": one.vmid,
-        "name": one.name,
-        "key": one.key,
-        "volume": one.volume,
-        "by": one.by,
-        "at": rfc3339(one.at),
+        "vmid": mark.vmid,
+        "name": mark.name,
+        "key": mark.key,
+        "volume": mark.volume,
+        "by": mark.by,
+        "at": rfc3339(mark.at),
     }
 
 
 def _time(at: datetime | None) -> Time | None:
+    """Format a time as RFC 3339. None stays None."""
     return rfc3339(at) if at is not None else None

@@ -1,4 +1,4 @@
-"""The guests of a dead member that still need something, and the actions for them."""
+"""The API for the guests of a dead node that still need attention, and the actions for them."""
 
 from collections.abc import Sequence
 from typing import Annotated, TypedDict
@@ -47,42 +47,46 @@ class GuestTaskList(TypedDict):
 
 
 def guest_tasks_view(parts: Parts, host: Host) -> GuestTaskList:
+    """Return the guests of a dead or replaced node that need attention, and whether it is offline or busy."""
     return {
-        "guests": [_task_view(one) for one in parts.store.read(lambda db: guest_orders.of(db, host.id))],
+        "guests": [_task_view(task) for task in parts.store.read(lambda db: guest_orders.of(db, host.id))],
         "offline": is_offline_node(parts, host),
         "busy": parts.store.read(lambda db: operations.busy(db, host)),
     }
 
 
 def _task_view(task: GuestTask) -> GuestTaskView:
-    found = task.finding
+    """Return the API view of a guest that needs attention, with its recovery options."""
+    finding = task.finding
     return {
         "vmid": task.vmid,
-        "name": found.name,
-        "node": found.node,
-        "template": found.is_template,
-        "fate": found.fate,
-        "message": found.message,
+        "name": finding.name,
+        "node": finding.node,
+        "template": finding.is_template,
+        "fate": finding.fate,
+        "message": finding.message,
         "checked_at": rfc3339(task.checked_at),
-        "actions": found.actions,
-        "backup": found.backup or None,
-        "backup_lacks": found.backup_lacks,
-        "replica": found.replica or None,
-        "replica_lacks": found.replica_lacks,
+        "actions": finding.actions,
+        "backup": finding.backup or None,
+        "backup_lacks": finding.backup_lacks,
+        "replica": finding.replica or None,
+        "replica_lacks": finding.replica_lacks,
         "came_without": task.came_without,
-        "needs_word": bool(found.replica) and not found.is_node_online,
+        "needs_word": bool(finding.replica) and not finding.is_node_online,
     }
 
 
 def is_offline_node(parts: Parts, host: Host) -> bool:
-    """At the last check of the cluster."""
+    """Whether the cluster listed the host as an offline node at its last check."""
     last = parts.monitoring.cluster_monitor.last
     cluster = last.survey.cluster if last is not None and last.survey is not None else None
-    member = cluster.node(host.hostname) if cluster is not None else None
-    return member is not None and not member.online
+    node = cluster.node(host.hostname) if cluster is not None else None
+    return node is not None and not node.online
 
 
 def add_routes(api: Blueprint, parts: Parts) -> None:
+    """Add the API routes that list, check, recover and dismiss the guests of a dead node."""
+
     def tasks() -> TaskList:
         return TaskList(parts.fleet, parts.recovery.replace_starter.reader.old_system)
 

@@ -28,33 +28,38 @@ _FAMILIES = {
 
 
 def forecast_metrics(forecasts: Sequence[NodeForecast]) -> Iterator[Metric]:
+    """Yield the Prometheus gauges `provd_forecast_*`, with samples for each node."""
     families = {
         name: GaugeMetricFamily(f"provd_forecast_{name}", text, labels=["node", *labels])
         for name, (text, labels) in _FAMILIES.items()
     }
     for forecast in forecasts:
-        for name, labels, value in _of_node(forecast):
+        for name, labels, value in _node_samples(forecast):
             families[name].add_metric([forecast.node.lower(), *labels], value)
     yield from families.values()
 
 
-def _of_node(forecast: NodeForecast) -> Iterator[Sample]:
+def _node_samples(forecast: NodeForecast) -> Iterator[Sample]:
+    """Yield the metric samples of one node's forecast: risk, time, and those of each kind of failure."""
     yield "at_risk", (), risk_of(forecast) is not None
     yield "timestamp_seconds", (), forecast.at.timestamp() if forecast.scenarios else 0
     for scenario in forecast.scenarios:
-        for name, labels, value in _of_scenario(scenario, forecast.at):
+        for name, labels, value in _scenario_samples(scenario, forecast.at):
             yield name, (scenario.failure, *labels), value
 
 
-def _of_scenario(scenario: Scenario, at: datetime) -> Iterator[Sample]:
-    counts = Counter(one.outcome for one in scenario.guests)
-    yield from (("guests", (one,), counts[one]) for one in Outcome)
-    needed = [one for one in scenario.guests if not one.is_expendable]
-    if copied := [one.data_at for one in needed if one.data_at]:
+def _scenario_samples(scenario: Scenario, at: datetime) -> Iterator[Sample]:
+    """Yield the metric samples for one kind of failure, such as guests by outcome and the age of their data."""
+    counts = Counter(guest.outcome for guest in scenario.guests)
+    yield from (("guests", (outcome,), counts[outcome]) for outcome in Outcome)
+    needed = [guest for guest in scenario.guests if not guest.is_expendable]
+    if copied := [guest.data_at for guest in needed if guest.data_at]:
         yield "data_age_seconds", (), max(0, (at - min(copied)).total_seconds())
-    volumes = (it for one in needed for it in one.volumes if not it.is_expendable)
-    yield "unsaved_volumes", (), sum(not one.is_saved for one in volumes)
+    volumes = (volume for guest in needed for volume in guest.volumes if not volume.is_expendable)
+    yield "unsaved_volumes", (), sum(not volume.is_saved for volume in volumes)
     if scenario.fits is not None:
         yield "fits", (), scenario.fits
     for name, effects in (("stops", scenario.stops), ("obstacles", scenario.obstacles)):
-        yield from ((name, labels, 1) for labels in sorted({(one.name, one.severity) for one in effects}))
+        yield from (
+            (name, labels, 1) for labels in sorted({(effect.name, effect.severity) for effect in effects})
+        )

@@ -46,6 +46,7 @@ class MoveView(TypedDict):
 
 
 def move_view(parts: Parts, host: Host) -> MoveView:
+    """Return whether a node is prepared for its move to a new disk or machine, and the next steps."""
     move, name = parts.store.read(lambda db: moves.of(db, host.id)), host.hostname
     if move is None:
         return {"off_at": None, "can_go_back": False, "has_run_again": False, "next_steps": []}
@@ -61,6 +62,7 @@ def move_view(parts: Parts, host: Host) -> MoveView:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show, prepare and cancel the move of a node to new hardware."""
     api = Blueprint("move", __name__, url_prefix="/api")
 
     @api.get("/hosts/<id:host_id>/move")

@@ -1,4 +1,4 @@
-"""The replacement of a dead member: checks, dialog and start."""
+"""The replacement of a dead node: checks, dialog and start."""
 
 from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
@@ -106,6 +106,7 @@ class ReplacementView(TypedDict):
 
 
 def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFacts) -> ReplacementView:
+    """Return the dry run of a node's replacement: checks, configuration backup, NICs, guests and steps."""
     used = network.used_nics(facts.old) if facts.old is not None else frozenset()
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
@@ -124,20 +125,22 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "forecast": forecast_view(lists, report) if (lists := facts.newcomer.restoration.forecast) else None,
         "cards": [
             {
-                "name": one.name,
-                "old_mac": str(one.mac),
-                "mac": str(facts.cards[one.name]) if one.name in facts.cards else None,
-                "used": one.name in used,
+                "name": nic.name,
+                "old_mac": str(nic.mac),
+                "mac": str(facts.cards[nic.name]) if nic.name in facts.cards else None,
+                "used": nic.name in used,
             }
-            for one in (facts.old_cards if facts.candidate is not None else ())
+            for nic in (facts.old_cards if facts.candidate is not None else ())
         ],
-        "new_cards": {str(one.mac): one.name for one in (seen.links if seen is not None else ())},
+        "new_cards": {str(link.mac): link.name for link in (seen.links if seen is not None else ())},
         "new_disks": {
-            serial: one.detailed + (": blank" if one.blank else "")
-            for one in disks
-            if (serial := stable_name(one, disks))
+            serial: disk.detailed + (": blank" if disk.blank else "")
+            for disk in disks
+            if (serial := stable_name(disk, disks))
         },
-        "guests": [] if isinstance(facts.guests, str) else [_fate_view(facts, one) for one in facts.guests],
+        "guests": []
+        if isinstance(facts.guests, str)
+        else [_guest_recovery_view(facts, guest) for guest in facts.guests],
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
@@ -146,46 +149,55 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     }
 
 
-def _fate_view(facts: ReplacementFacts, found: GuestRecovery) -> GuestFateView:
-    guest, final = found.guest, facts.outlook.final_backup(found)
+def _guest_recovery_view(facts: ReplacementFacts, recovery: GuestRecovery) -> GuestFateView:
+    """Return the API view of how a guest and each of its volumes would come back in a replacement."""
+    guest, final = recovery.guest, facts.outlook.final_backup(recovery)
     return {
         "vmid": guest.vmid,
         "name": guest.name,
-        "fate": found.fate,
-        "message": f"{found.message} provd restores its final backup {final}." if final else found.message,
-        "backup": found.backup.volume if found.backup is not None else None,
-        "restorable": facts.outlook.can_restore(found) and not final,
-        "had_no_backup": found.had_no_backup,
-        "replica": found.replica.node if found.replica is not None else None,
+        "fate": recovery.fate,
+        "message": f"{recovery.message} provd restores its final backup {final}."
+        if final
+        else recovery.message,
+        "backup": recovery.backup.volume if recovery.backup is not None else None,
+        "restorable": facts.outlook.can_restore(recovery) and not final,
+        "had_no_backup": recovery.had_no_backup,
+        "replica": recovery.replica.node if recovery.replica is not None else None,
         "volumes": [
             {
-                "key": one.key,
-                "volume": one.name,
-                "place": one.place,
-                "message": f"{one}.",
-                "in_replica": one.key in guest.replica.holds if guest.replica is not None else None,
-                "in_backup": one.key in guest.backup.holds if guest.backup is not None else None,
+                "key": volume.key,
+                "volume": volume.name,
+                "place": volume.place,
+                "message": f"{volume}.",
+                "in_replica": volume.key in guest.replica.holds if guest.replica is not None else None,
+                "in_backup": volume.key in guest.backup.holds if guest.backup is not None else None,
             }
-            for one in guest.volumes
+            for volume in guest.volumes
         ],
     }
 
 
-def _machines(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
-    """Those that can take the place of `host`, by MAC address. A spare host also has its ID."""
-    found: dict[str, tuple[str, HostId | None]] = {
-        str(one.mac): (", ".join(filter(None, ["discovered", one.label, one.address])), None)
-        for one in hosts.sightings(db)
-        if not one.ignored
+def _candidates(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
+    """Return the discovered machines and spare hosts that can replace `host`, by MAC address.
+
+    Each has a description. A spare host also has its ID.
+    """
+    machines: dict[str, tuple[str, HostId | None]] = {
+        str(seen.mac): (", ".join(filter(None, ["discovered", seen.label, seen.address])), None)
+        for seen in hosts.sightings(db)
+        if not seen.ignored
     }
-    for one in hosts.everyone(db):
-        is_member = node_machines.of_host(db, one) is not None or config_backup.latest(db, one.id) is not None
-        if one.id != host.id and one.state is State.REGISTERED and not one.protected and not is_member:
-            found[str(one.mac)] = f"the spare host {one.hostname}", one.id
-    return found
+    for other in hosts.everyone(db):
+        is_node = (
+            node_machines.of_host(db, other) is not None or config_backup.latest(db, other.id) is not None
+        )
+        if other.id != host.id and other.state is State.REGISTERED and not other.protected and not is_node:
+            machines[str(other.mac)] = f"the spare host {other.hostname}", other.id
+    return machines
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes for a dead node: its replacement, guest tasks, rescue and failback."""
     api = Blueprint("replace", __name__, url_prefix="/api")
 
     @api.post("/hosts/<id:host_id>/replace")
@@ -217,7 +229,7 @@ def blueprint(parts: Parts) -> Blueprint:
             now=rfc3339(report.at),
             asked=body if facts.move is None else facts.request,
             needs_stick=any(map(stops_network_boot, report.checks)),
-            machines=parts.store.read(lambda db: _machines(db, facts.host)),
+            machines=parts.store.read(lambda db: _candidates(db, facts.host)),
             server_types=list(parts.server_types.current),
             server_type=facts.newcomer.host.server_type,
             needs_password=needs_password(parts, facts.host),

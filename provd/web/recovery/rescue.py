@@ -1,4 +1,4 @@
-"""The rescue of a dead member's guests: plan, dialog and start."""
+"""The rescue of a dead node's guests: plan, dialog and start."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
@@ -24,6 +24,7 @@ _STAYS = {
     Verdict.BY_HA: "is left to HA",
     Verdict.DONE: "needs no rescue",
 }
+"""The summary for each verdict with which provd does not rescue a guest."""
 
 
 class LossView(TypedDict):
@@ -96,29 +97,30 @@ class RescueView(TypedDict):
 
 
 def rescue_view(plan: RescuePlan) -> RescueView:
-    warns = any(one.stays_behind or one.has_real_loss or one.needs_overcommit for one in plan.guests) or any(
-        one.result is Result.WARNING for one in plan.checks
-    )
+    """Return the API view of a rescue plan, with the request that confirms exactly this plan."""
+    warns = any(
+        guest.stays_behind or guest.has_real_loss or guest.needs_overcommit for guest in plan.guests
+    ) or any(check.result is Result.WARNING for check in plan.checks)
     return {
         "hostname": plan.node,
         "verdict": Result.BLOCKED if plan.is_blocked else Result.WARNING if warns else Result.OK,
         "message": _conclusion(plan),
-        "checks": [preflight_check_view(one) for one in plan.checks],
-        "guests": [_guest_view(one, plan.at) for one in plan.guests],
+        "checks": [preflight_check_view(check) for check in plan.checks],
+        "guests": [_guest_view(guest, plan.at) for guest in plan.guests],
         "needs_word": plan.needs_word,
         "needs_lower_votes": plan.lowers_votes,
         "confirmation": {
             "leave_out": plan.request.leave_out,
             "guests": [
                 {
-                    "vmid": one.vmid,
-                    "target": one.target,
-                    "backup": one.backup,
-                    "without": one.without,
-                    "storages": one.storages,
-                    "overcommit": one.overcommit,
+                    "vmid": guest.vmid,
+                    "target": guest.target,
+                    "backup": guest.backup,
+                    "without": guest.without,
+                    "storages": guest.storages,
+                    "overcommit": guest.overcommit,
                 }
-                for one in plan.accepted()
+                for guest in plan.accepted()
             ],
             "only_chosen": True,
             "old_system_is_off": plan.request.old_system_is_off,
@@ -128,10 +130,13 @@ def rescue_view(plan: RescuePlan) -> RescueView:
 
 
 def _conclusion(plan: RescuePlan) -> str:
-    if blocking := dict.fromkeys(check_words(one.name) for one in plan.checks if one.blocks):
+    """Sum up a rescue plan in sentences: what blocks it, or which guests can and cannot be rescued."""
+    if blocking := dict.fromkeys(check_words(check.name) for check in plan.checks if check.blocks):
         return f"The rescue is blocked ({', '.join(blocking)})."
     coming = plan.accepted()
-    stuck = [guest_label(one.vmid, one.name) for one in plan.guests if one.verdict is Verdict.CANNOT_COME]
+    stuck = [
+        guest_label(guest.vmid, guest.name) for guest in plan.guests if guest.verdict is Verdict.CANNOT_COME
+    ]
     partly = sum(guest.has_real_loss for guest in plan.guests)
     losses = f", {partly} of them with losses" if partly else ""
     sentences = [
@@ -143,6 +148,7 @@ def _conclusion(plan: RescuePlan) -> str:
 
 
 def _summary(guest: PlannedGuest, at: datetime) -> str:
+    """Return a guest's planned rescue in a few words (target, source, data age), or why it is not rescued."""
     if guest.verdict in _STAYS:
         return _STAYS[guest.verdict]
     words = [f"to {guest.target}"]
@@ -155,6 +161,7 @@ def _summary(guest: PlannedGuest, at: datetime) -> str:
 
 
 def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
+    """Return the API view of one guest in a rescue plan."""
     return {
         "vmid": guest.vmid,
         "name": guest.name,
@@ -174,26 +181,29 @@ def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
         "starts": guest.starts,
         "needs_overcommit": guest.needs_overcommit,
         "targets": guest.targets,
-        "backups": [{"volume": one.volume, "at": rfc3339(one.at)} for one in guest.backups],
+        "backups": [{"volume": backup.volume, "at": rfc3339(backup.at)} for backup in guest.backups],
     }
 
 
 def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
-    """For the page of the dead node."""
+    """Render a rescue plan as the HTML table of guests on the page of the dead node."""
     report, blocking = parts.monitoring.node_watch.reports().get(plan.node.lower()), obstacles(plan)
     has_choices = any(
-        one.target or one.needs_overcommit or (one.stays_behind and one.backups) for one in plan.guests
+        guest.target or guest.needs_overcommit or (guest.stays_behind and guest.backups)
+        for guest in plan.guests
     )
     return fragment(
         "hosts/host/outage-plan.html",
         rows=planned_rows(plan, report.reading.guests if report is not None else ()),
-        vmids=[one.vmid for one in plan.guests],
-        obstacles=[preflight_check_view(one) for one in blocking],
+        vmids=[guest.vmid for guest in plan.guests],
+        obstacles=[preflight_check_view(check) for check in blocking],
         is_idle=not (has_choices or plan.lowers_votes or blocking),
     )
 
 
 def add_routes(api: Blueprint, parts: Parts) -> None:
+    """Add the API route that plans and starts the rescue of a dead node's guests."""
+
     @api.post("/hosts/<id:host_id>/rescue")
     @endpoint
     async def rescue_guests(

@@ -14,15 +14,19 @@ _NOT_RESCUED = "Not rescued: {}."
 
 
 def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) -> Result | None:
-    """A rescue counts as failed even if only those guests stay behind for which its plan had no place."""
+    """Return the result of a failed rescue that saved some guests, and had no target node for the others.
+
+    Such a rescue counts as failed. None if it saved all or none, or if a guest with a target node failed.
+    """
 
     def named(some: Sequence[GuestProgress]) -> str:
-        return listed([guest_label(one.vmid, names.get(one.vmid, "")) for one in some])
+        """Return the labels of these guests as a list in words."""
+        return listed([guest_label(guest.vmid, names.get(guest.vmid, "")) for guest in some])
 
-    left = [one for one in guests if one.stage is not GuestStage.DONE]
-    if len(left) in (0, len(guests)) or any(one.node for one in left):
+    left = [guest for guest in guests if guest.stage is not GuestStage.DONE]
+    if len(left) in (0, len(guests)) or any(guest.node for guest in left):
         return None
-    started = [one for one in guests if one not in left and one.detail != NOT_STARTED]
+    started = [guest for guest in guests if guest not in left and guest.detail != NOT_STARTED]
     return Result(
         f"Guests rescued: {len(guests) - len(left)} of {len(guests)}",
         [_NOT_RESCUED.format(named(left))],
@@ -31,11 +35,15 @@ def partly_rescued(guests: Sequence[GuestProgress], names: Mapping[int, str]) ->
 
 
 def with_what_is_left(result: Result, node: str, tasks: Sequence[GuestTask]) -> Result:
-    """For the latest rescue of a node that is still offline. `tasks` include guests that were left out."""
-    lost = [one for one in tasks if one.finding.fate is RecoveryOption.LOST and not one.finding.actions]
+    """Add a warning about the guests without any backup or replica to the result of a rescue.
+
+    It is for the latest rescue of a node that is still offline. `tasks` include guests that were left out.
+    The result is final if all of them are lost.
+    """
+    lost = [task for task in tasks if task.finding.fate is RecoveryOption.LOST and not task.finding.actions]
     if not lost:
         return result
-    names = listed([guest_label(one.vmid, one.finding.name) for one in lost])
-    others = [one for one in result.problems if one != _NOT_RESCUED.format(names)]
+    names = listed([guest_label(task.vmid, task.finding.name) for task in lost])
+    others = [problem for problem in result.problems if problem != _NOT_RESCUED.format(names)]
     warning = f"Not rescued: {names}, of which provd found no copy. Keep the old disks of {node}."
     return evolve(result, problems=[*others, warning], is_final=len(lost) == len(tasks))

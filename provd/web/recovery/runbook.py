@@ -15,6 +15,7 @@ from provd.web.rendering import Pages
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the routes of the recovery sheet, which has the addresses and steps for when a node dies."""
     routes = Blueprint("recovery_sheet", __name__)
 
     @routes.get("/api/recovery/sheet")
@@ -32,17 +33,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 async def _facts(parts: Parts) -> ClusterFacts:
+    """Collect what the recovery sheet says about the cluster, each node, and the backups of provd."""
     last = parts.monitoring.cluster_monitor.last
     survey = last.survey if last is not None else None
     cluster = survey.cluster if survey is not None else None
-    known = {one.hostname: one for one in parts.store.read(hosts.everyone)}
-    addresses = {one.name.lower(): one.address for one in parts.proxmox.connection.remembered()}
+    known = {host.hostname: host for host in parts.store.read(hosts.everyone)}
+    addresses = {node.name.lower(): node.address for node in parts.proxmox.connection.remembered()}
     nodes = []
     for forecast in parts.recovery.forecasts.current():
         host = known.get(forecast.node.lower())
-        found = await for_host(parts.host_os.system_reader, survey, host, None) if host is not None else None
+        facts = await for_host(parts.host_os.system_reader, survey, host, None) if host is not None else None
         # The facts for a new node have the address of another one.
-        installer = found if found and not found.is_new else SheetFacts(has_settings=False)
+        installer = facts if facts and not facts.is_new else SheetFacts(has_settings=False)
         nodes.append(NodeFacts(forecast, installer, addresses.get(forecast.node.lower(), "")))
     return ClusterFacts(
         at=now(),
@@ -52,6 +54,6 @@ async def _facts(parts: Parts) -> ClusterFacts:
         nodes=nodes,
         size=max(len(nodes), len(addresses)),
         servers=parts.proxmox.connection.servers.all,
-        homes={one.vmid: one.node for one in parts.store.read_cached(known_guests.everyone)},
-        copies=[one for one in parts.admin.self_backup.copies.places if one.taken_at is not None],
+        homes={guest.vmid: guest.node for guest in parts.store.read_cached(known_guests.everyone)},
+        copies=[place for place in parts.admin.self_backup.copies.places if place.taken_at is not None],
     )

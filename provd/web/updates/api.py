@@ -1,4 +1,4 @@
-"""The API of updates, restarts and maintenance, and what the pages of hosts and cluster show about them."""
+"""The API of updates, reboots and maintenance, and what the pages of hosts and cluster show about them."""
 
 from collections.abc import Iterable, Sequence
 from typing import Annotated, TypedDict
@@ -106,18 +106,22 @@ class MemberCheckList(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that check for updates, update and reboot nodes, and manage maintenance."""
     api = Blueprint("updates", __name__, url_prefix="/api")
     starter, pending = parts.updates.update_starter, parts.updates.pending
 
     def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
-        return [check_view(parts, one, kind) for one in reports]
+        """Return the API view of each node's preflight checks."""
+        return [check_view(parts, report, kind) for report in reports]
 
     def checked(report: PreflightReport, kind: Kind) -> MemberCheckView | Response:
-        return _page(found := views([report], kind), kind) or found[0]
+        """Return the response to a dry run for one node, as JSON or as an HTML fragment."""
+        return _checks_fragment(results := views([report], kind), kind) or results[0]
 
     async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
-        found = views((report for report, _ in await parts.updates.rollouts.check(body, kind)), kind)
-        return _page(found, kind) or {"hosts": found}
+        """Run a rollout's preflight checks for each node, and return them as JSON or as an HTML fragment."""
+        results = views((report for report, _ in await parts.updates.rollouts.check(body, kind)), kind)
+        return _checks_fragment(results, kind) or {"hosts": results}
 
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
@@ -135,7 +139,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def check_updates() -> PendingList:
         """Let all registered nodes download their package lists now. Installs nothing."""
-        await parts.proxmox.connection.member()  # This finds the members.
+        await parts.proxmox.connection.member()  # This finds the nodes.
         await pending.ask_all(pending.members())
         return {"hosts": pending_views(parts)}
 
@@ -209,14 +213,17 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _started(operation: Operation) -> Accepted[OperationView]:
+    """Return the 202 response for an operation that has just started."""
     return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
 
-def _page(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:
+def _checks_fragment(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:
+    """Render the nodes' checks as an HTML fragment if a page has asked for one. Otherwise return None."""
     return fragment("cluster/update-checks.html", checked=views, kind=kind) if wants_fragment() else None
 
 
 def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheckView:
+    """Return a node's preflight checks for an update, reboot or maintenance, with its updates and effects."""
     pending = pending_view(parts, parts.fleet.host(report.host_id))
     installs = pending["summary"] if kind is Kind.UPDATE else ""
     has_outlook = kind is not Kind.MAINTENANCE and not report.blockers
@@ -232,8 +239,9 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
 
 
 def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = ()) -> OutlookView:
+    """Summarize what an update or reboot would do: what it installs, if it reboots, and which guests stop."""
     interrupted = [
-        f"{what}: {listed([one.label for one in guests], 10)}"
+        f"{what}: {listed([guest.label for guest in guests], 10)}"
         for what, guests in (
             ("Guests that restart", outlook.moved_with_restart),
             ("Off meanwhile", outlook.shut_down),
@@ -246,25 +254,27 @@ def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = 
     if old_kernels:
         sentences.append(f"Old kernels are removed: {listed(old_kernels)}")
     return {
-        "summary": " ".join(f"{one}." for one in sentences if one),
+        "summary": " ".join(f"{sentence}." for sentence in sentences if sentence),
         "restarts": outlook.restarts,
-        "moved_with_restart": [one.vmid for one in outlook.moved_with_restart],
-        "shut_down": [one.vmid for one in outlook.shut_down],
+        "moved_with_restart": [guest.vmid for guest in outlook.moved_with_restart],
+        "shut_down": [guest.vmid for guest in outlook.shut_down],
     }
 
 
 def pending_views(parts: Parts) -> list[PendingView]:
+    """Return the pending updates of all registered nodes, as of their last check."""
     return [pending_view(parts, host) for host in parts.updates.pending.members()]
 
 
 def member_view(parts: Parts, host: Host) -> PendingView | None:
-    """None: the host is no member, or provd has no SSH key for it."""
-    names = {one.name.lower() for one in parts.proxmox.connection.remembered()}
+    """Return the pending updates of a host, or None if it is no cluster node or provd has no SSH key."""
+    names = {node.name.lower() for node in parts.proxmox.connection.remembered()}
     can_ask = parts.proxmox.access.credentials.key is not None and host.hostname.lower() in names
     return pending_view(parts, host) if can_ask else None
 
 
 def pending_view(parts: Parts, host: Host) -> PendingView:
+    """Return a node's pending updates, kernels and need for a reboot, as of its last check."""
     last = parts.updates.pending.last(host)
     view: PendingView = {
         "host_id": host.id,
@@ -283,50 +293,57 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
     }
     if last is None:
         return view
-    if isinstance(found := last.updates, str):
-        view["problem"] = f"provd could not ask it: {found}."
+    if isinstance(updates := last.updates, str):
+        view["problem"] = f"provd could not ask it: {updates}."
         return view
-    if not found.apt_errors:
+    if not updates.apt_errors:
         view["packages"] = [
-            {"name": one.name, "old": one.old or None, "new": one.new or None} for one in found.packages
+            {"name": package.name, "old": package.old or None, "new": package.new or None}
+            for package in updates.packages
         ]
-    view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
+    view["summary"], view["problem"], view["kernel"] = _summary(updates), _problem(updates), updates.kernel
     node = parts.store.read_cached(nodes.reports).get(host.hostname)
     if node is not None and (ended := node.ended_support) is not None:
-        view["summary"] = view["summary"] if found.packages else "Support ended"
+        view["summary"] = view["summary"] if updates.packages else "Support ended"
         view["problem"] = view["problem"] or f"{ended.message(host.hostname)} {ended.advice}"
-    view["restart_due"], view["restart_expected"] = bool(found.restart_due), bool(found.restart_expected)
-    view["pin"] = _pin_view(parts, host, pin) if (pin := found.pin) else None
-    view["old_kernels"] = [one.release for one in found.old_kernels]
-    view["restart_reason"] = f"{capitalized(found.restart_due)}." if found.restart_due else None
+    view["restart_due"], view["restart_expected"] = bool(updates.restart_due), bool(updates.restart_expected)
+    view["pin"] = _pin_view(parts, host, pin) if (pin := updates.pin) else None
+    view["old_kernels"] = [kernel.release for kernel in updates.old_kernels]
+    view["restart_reason"] = f"{capitalized(updates.restart_due)}." if updates.restart_due else None
     return view
 
 
 def _pin_view(parts: Parts, host: Host, pin: Pin) -> PinView:
-    concern = of_pin(host, pin, parts.store.read_cached(failed_kernels))
+    """Return the API view of a kernel pin that holds a newer kernel back, with the advice of its alert."""
+    alert = of_pin(host, pin, parts.store.read_cached(failed_kernels))
     return {
         "kernel": pin.kernel,
         "holds_back": pin.newer,
         "can_try": pin.can_unpin and pin.is_installed,
-        "message": concern.message,
-        "advice": concern.action.advice,
-        "command": concern.action.command,
+        "message": alert.message,
+        "advice": alert.action.advice,
+        "command": alert.action.command,
     }
 
 
-def _summary(found: Updates) -> str:
-    if count := len(found.packages):
+def _summary(updates: Updates) -> str:
+    """Return a node's update status in a few words, like `12 updates`, `Kernel held back` or `Up to date`."""
+    if count := len(updates.packages):
         return "1 update" if count == 1 else f"{count} updates"
-    if found.count is None:
+    if updates.count is None:
         return "Unknown"
-    if found.pin is not None:
+    if updates.pin is not None:
         return "Kernel held back"
-    return f"{found.held_back} held back" if found.held_back else "Up to date"
+    return f"{updates.held_back} held back" if updates.held_back else "Up to date"
 
 
-def _problem(found: Updates) -> str | None:
-    if found.repository_errors:
-        return f"A repository fails: {found.repository_errors[0]}."
-    if found.apt_errors:
-        return f"apt fails: {found.apt_errors[0]}."
-    return None if found.has_pve_repository else "It has no repository of Proxmox VE."
+def _problem(updates: Updates) -> str | None:
+    """Return why a node's list of updates is unreliable: a repository or apt fails, or is missing.
+
+    Else None.
+    """
+    if updates.repository_errors:
+        return f"A repository fails: {updates.repository_errors[0]}."
+    if updates.apt_errors:
+        return f"apt fails: {updates.apt_errors[0]}."
+    return None if updates.has_pve_repository else "It has no repository of Proxmox VE."

@@ -12,6 +12,8 @@ from provd.store.database import Db
 
 @frozen(kw_only=True)
 class CurrentStep:
+    """The step at which a running operation is, and how many of its steps have ended."""
+
     operation: Operation
     title: str
     done: int
@@ -19,16 +21,18 @@ class CurrentStep:
 
 
 def current_steps(db: Db) -> Mapping[HostId, CurrentStep]:
-    return {one.host_id: _current(db, one) for one in operations.active(db) if one.host_id is not None}
+    """Return the current step of each active operation, by the ID of its host."""
+    return {op.host_id: _current(db, op) for op in operations.active(db) if op.host_id is not None}
 
 
 def _current(db: Db, operation: Operation) -> CurrentStep:
+    """Return the first step of the operation that has not ended, with the numbers for its progress."""
     rows = steps.of(db, operation.id)
-    left = [row for row in rows if row.outcome is None]
-    title = left[0].title if left else "Finishing"
+    remaining = [row for row in rows if row.outcome is None]
+    title = remaining[0].title if remaining else "Finishing"
     return CurrentStep(
         operation=operation,
         title=f"Paused at: {title}" if operation.paused else title,
-        done=len(rows) - len(left),
+        done=len(rows) - len(remaining),
         total=len(rows),
     )

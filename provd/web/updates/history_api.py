@@ -1,4 +1,4 @@
-"""The API for what updates and restarts have changed."""
+"""The API for what updates and reboots have changed."""
 
 from collections.abc import Sequence
 from typing import Annotated, TypedDict
@@ -89,6 +89,7 @@ class UpdateHistoryView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes for the history of updates and reboots, and for the result of one."""
     api = Blueprint("update_history", __name__, url_prefix="/api")
     read = parts.store.read
 
@@ -106,7 +107,7 @@ def blueprint(parts: Parts) -> Blueprint:
         found = read(lambda db: history.history(db, package=package, limit=limit, offset=offset))
         query = urlencode({"package": package, "limit": limit, "offset": offset + limit})
         return {
-            "runs": [_run_view(one, package) for one in found.runs],
+            "runs": [_run_view(run, package) for run in found.runs],
             "caveat": found.caveat or None,
             "next": f"/api/cluster/updates/history?{query}" if found.has_more else None,
         }
@@ -124,6 +125,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
+    """Return the API view of an update or reboot run, with only packages whose names contain `package`."""
     return {
         "key": run.key,
         "kind": run.kind,
@@ -134,12 +136,16 @@ def _run_view(run: UpdateRun, package: str) -> UpdateRunView:
         "scheduled": run.is_scheduled,
         "started_at": rfc3339(run.started_at),
         "ended_at": rfc3339(run.ended_at) if run.ended_at else None,
-        "attempts": [_result_view(one, package) for one in run.attempts],
+        "attempts": [_result_view(attempt, package) for attempt in run.attempts],
         "not_reached": run.not_reached,
     }
 
 
 def _result_view(attempt: Attempt, package: str = "") -> UpdateResultView:
+    """Return what one update or reboot of a node has changed: packages, kernel and interrupted guests.
+
+    `package` filters the packages by name.
+    """
     result = attempt.result
     return {
         "operation": operation_view(attempt.operation),
@@ -155,16 +161,23 @@ def _result_view(attempt: Attempt, package: str = "") -> UpdateResultView:
     }
 
 
-def _package_view(one: Package) -> ChangedPackageView:
-    return {"name": one.name, "old": one.old or None, "new": one.new or None, "summary": change_words(one)}
-
-
-def _guest_view(one: GuestResult) -> InterruptedGuestView:
+def _package_view(package: Package) -> ChangedPackageView:
+    """Return the API view of a changed package, with its old and new version."""
     return {
-        "vmid": one.vmid,
-        "name": one.name,
-        "interruption": one.interruption,
-        "off_seconds": one.off_seconds,
-        "left_on": one.left_on or None,
-        "summary": str(one),
+        "name": package.name,
+        "old": package.old or None,
+        "new": package.new or None,
+        "summary": change_words(package),
+    }
+
+
+def _guest_view(guest: GuestResult) -> InterruptedGuestView:
+    """Return the API view of how an update or reboot has interrupted a guest."""
+    return {
+        "vmid": guest.vmid,
+        "name": guest.name,
+        "interruption": guest.interruption,
+        "off_seconds": guest.off_seconds,
+        "left_on": guest.left_on or None,
+        "summary": str(guest),
     }

@@ -21,6 +21,7 @@ from provd.web.updates.schedule import schedule_status
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the page Updates."""
     routes = Blueprint("updates_page", __name__)
     read = parts.store.read_cached
 
@@ -30,22 +31,22 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         has_access = parts.proxmox.access.exists and parts.proxmox.access.credentials.key is not None
         nodes = _nodes(parts) if has_access else []
         pending, steps = pending_of(nodes, read(failed_kernels), now()), read(current_steps)
-        hosts = [one.host for one in nodes if one.host is not None]
-        renewal = rollout_view(parts)
-        rolls = renewal is not None and renewal["ended_at"] is None
+        hosts = [node.host for node in nodes if node.host is not None]
+        rollout = rollout_view(parts)
+        is_rolling_out = rollout is not None and rollout["ended_at"] is None
         # Guests move during an operation, so a plan would be out of date at once.
-        is_busy = rolls or any(host.id in steps for host in hosts)
+        is_busy = is_rolling_out or any(host.id in steps for host in hosts)
         wanted = [] if is_busy else [host.id for host in pending.restarting]
-        plans = parts.updates.restart_previews.want(wanted, _situation(nodes))
+        plans = parts.updates.restart_previews.want(wanted, _preview_cache_key(nodes))
         return page.knowing({"/updates": pending.updatable}).draw(
             configured=parts.proxmox.access.exists,
             has_access=has_access,
             hosts=hosts,
             pending=pending,
-            switches={one.hostname: one.id for one in switches(parts, hosts, pending.unchecked)},
+            switches={host.hostname: host.id for host in switches(parts, hosts, pending.unchecked)},
             guests={host_id: guest_words(plan) for host_id, plan in plans.items()},
             is_planning=len(plans) < len(wanted),
-            renewal=renewal if rolls else None,
+            renewal=rollout if is_rolling_out else None,
             steps=steps,
             history=history_page(parts.store, request.args),
             schedule=schedule_status(parts),
@@ -57,20 +58,26 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def _nodes(parts: Parts) -> list[NodeReport]:
-    """All that the cluster listed last time, also if the watch has not seen them yet."""
+    """Return a report for each node of the cluster by name, also those the health monitor has not seen yet."""
     known = parts.store.read_cached(reports)
     hosts = {host.hostname: host for host in parts.updates.pending.members()}
 
     def unwatched(name: str) -> NodeReport:
+        """Return a report with unknown health for a node that the health monitor has not seen yet."""
         host, health = hosts.get(name), Health(status=Status.UNKNOWN, message="")
         last = parts.updates.pending.last(host) if host is not None else None
         return NodeReport(name=name, host=host, reading=Reading(), health=health, updates=last)
 
-    names = {one.name.lower() for one in parts.proxmox.connection.known.listed_last()}
-    names |= {name for name, one in known.items() if one.reading.contact is not Contact.UNLISTED}
+    names = {node.name.lower() for node in parts.proxmox.connection.known.listed_last()}
+    names |= {name for name, report in known.items() if report.reading.contact is not Contact.UNLISTED}
     return [known.get(name) or unwatched(name) for name in sorted(names, key=natural)]
 
 
-def _situation(nodes: Sequence[NodeReport]) -> Hashable:
-    """It also changes with each check for updates, so that button renews the plans."""
-    return tuple((one.health.status, one.reading.guests, one.updates and one.updates.at) for one in nodes)
+def _preview_cache_key(nodes: Sequence[NodeReport]) -> Hashable:
+    """Return the cache key for reboot previews: each node's health, guests and time of its update check.
+
+    It changes with each check for updates, so that button refreshes the previews.
+    """
+    return tuple(
+        (node.health.status, node.reading.guests, node.updates and node.updates.at) for node in nodes
+    )

@@ -1,4 +1,4 @@
-"""Sorts the nodes into those with updates, those without, and those that provd cannot vouch for."""
+"""Sorts the nodes into those with updates, those without, and those whose update status is uncertain."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
@@ -28,7 +28,7 @@ OBSTACLES: Mapping[Obstacle, str] = {
 
 @frozen(kw_only=True)
 class Row:
-    """A node that has answered."""
+    """The pending updates of a node that has answered the check."""
 
     host: Host
     found: Updates
@@ -38,114 +38,129 @@ class Row:
 
     @property
     def is_current(self) -> bool:
+        """Whether the node is up to date: no pending or held-back package, due reboot or kernel pin."""
         return not (self.found.packages or self.found.restart_due or self.found.held_back or self.pin)
 
     @property
     def new_kernel(self) -> str:
+        """The kernel that the node runs after its updates and a reboot. Empty if it is the running one."""
         return self.found.expected_kernel if self.found.expected_kernel != self.found.kernel else ""
 
     @property
     def summary(self) -> str:
-        found = self.found
-        if found.packages:
-            return counted(found.packages, "package") + (", new kernel" if self.new_kernel else "")
-        if found.restart_due:
+        """The node's update status in a few words, like `3 packages, new kernel` or `Up to date`."""
+        updates = self.found
+        if updates.packages:
+            return counted(updates.packages, "package") + (", new kernel" if self.new_kernel else "")
+        if updates.restart_due:
             return "Restart due"
         if self.pin:
             return "Kernel held back"
-        return f"{counted(found.held_back, 'package')} held back" if found.held_back else "Up to date"
+        return f"{counted(updates.held_back, 'package')} held back" if updates.held_back else "Up to date"
 
 
 @frozen(kw_only=True)
 class Unchecked:
-    """Nodes with the same cause and the same remedy."""
+    """A group of nodes whose update status is uncertain, with the same cause and the same remedy."""
 
     cause: str
     advice: str
     label: str = ""
     href: str = ""
     lacks_repository: bool = False
-    """The free repository would help."""
+    """Whether the no-subscription repository would help."""
     names: tuple[str, ...] = ()
     evidence: tuple[str, ...] = ()
 
 
 @frozen
 class Pending:
+    """The update status of all nodes."""
+
     rows: Sequence[Row]
-    """Those that need something come first."""
+    """The nodes with a usable result. Those that need something come first."""
     unchecked: Sequence[Unchecked]
     total: int
 
     @property
     def updatable(self) -> int:
-        return sum(bool(one.found.packages) for one in self.rows)
+        """The number of nodes that have packages to update."""
+        return sum(bool(row.found.packages) for row in self.rows)
 
     @property
     def restarting(self) -> list[Host]:
-        return [one.host for one in self.rows if one.found.restart_expected]
+        """The hosts that need a reboot now or after their updates."""
+        return [row.host for row in self.rows if row.found.restart_expected]
 
     @property
     def checked_at(self) -> datetime | None:
-        return min((one.checked_at for one in self.rows), default=None)
+        """The time of the oldest check among the nodes, or None if none has a result."""
+        return min((row.checked_at for row in self.rows), default=None)
 
     @property
     def sentence(self) -> str:
-        idle = [one for one in self.rows if not one.found.packages and not one.is_current]
+        """The summary of which nodes have updates, need a reboot, hold updates back or are unchecked.
+
+        If there are none, it says that all are up to date.
+        """
+        idle = [row for row in self.rows if not row.found.packages and not row.is_current]
         groups = (
-            ([one.host.hostname for one in self.rows if one.found.packages], "has", "have", "updates"),
-            ([one.host.hostname for one in idle if one.found.restart_due], "needs", "need", "a restart"),
+            ([row.host.hostname for row in self.rows if row.found.packages], "has", "have", "updates"),
+            ([row.host.hostname for row in idle if row.found.restart_due], "needs", "need", "a restart"),
             (
-                [one.host.hostname for one in idle if not one.found.restart_due],
+                [row.host.hostname for row in idle if not row.found.restart_due],
                 "holds",
                 "hold",
                 "updates back",
             ),
-            ([name for one in self.unchecked for name in one.names], "may", "may", "be missing updates"),
+            ([name for group in self.unchecked for name in group.names], "may", "may", "be missing updates"),
         )
-        said = [
-            f"{len(names)} nodes {many} {what}." if names[1:] else f"{names[0]} {one} {what}."
-            for names, one, many, what in groups
+        sentences = [
+            f"{len(names)} nodes {plural} {what}." if names[1:] else f"{names[0]} {singular} {what}."
+            for names, singular, plural, what in groups
             if names
         ]
-        if said or not self.rows:
-            return " ".join(said)
+        if sentences or not self.rows:
+            return " ".join(sentences)
         who = f"All {self.total} nodes are" if self.total > 1 else f"{self.rows[0].host.hostname} is"
         return f"{who} up to date."
 
 
 def pending_of(nodes: Sequence[NodeReport], failed_kernels: Mapping[str, str], at: datetime) -> Pending:
-    rows, apart = [], dict[Unchecked, Unchecked]()
+    """Return the nodes' update status: a row for each usable result, and the uncertain ones by cause."""
+    rows, unchecked = [], dict[Unchecked, Unchecked]()
     for node in nodes:
-        if (doubt := _doubt(node, at)) is not None:
+        if (doubt := _why_unchecked(node, at)) is not None:
             key = evolve(doubt, evidence=())
-            group = apart.get(key, key)
-            apart[key] = evolve(
+            group = unchecked.get(key, key)
+            unchecked[key] = evolve(
                 group, names=(*group.names, node.name), evidence=group.evidence + doubt.evidence
             )
-        if node.host is None or node.updates is None or isinstance(found := node.updates.updates, str):
+        if node.host is None or node.updates is None or isinstance(updates := node.updates.updates, str):
             continue
         # What such a node has found can still be installed.
-        is_partial = not found.repository_errors and not found.apt_errors and not _is_away(node)
-        if doubt is None or (is_partial and (found.packages or found.restart_due)):
+        is_partial = not updates.repository_errors and not updates.apt_errors and not _is_away(node)
+        if doubt is None or (is_partial and (updates.packages or updates.restart_due)):
             rows.append(
                 Row(
                     host=node.host,
-                    found=found,
+                    found=updates,
                     checked_at=node.updates.at,
-                    pin=of_pin(node.host, pin, failed_kernels) if (pin := found.pin) else None,
-                    warnings=[one.message for one in check_kernel(node.name, found, failed_kernels)],
+                    pin=of_pin(node.host, pin, failed_kernels) if (pin := updates.pin) else None,
+                    warnings=[check.message for check in check_kernel(node.name, updates, failed_kernels)],
                 )
             )
-    rows.sort(key=lambda one: (one.is_current, not (one.pin or one.warnings)))
-    return Pending(rows, list(apart.values()), len(nodes))
+    rows.sort(key=lambda row: (row.is_current, not (row.pin or row.warnings)))
+    return Pending(rows, list(unchecked.values()), len(nodes))
 
 
 def _is_away(node: NodeReport) -> bool:
+    """Whether the node is not online, and that counts as a problem."""
     return node.reading.contact is not Contact.ONLINE and node.health.is_trouble
 
 
-def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
+def _why_unchecked(node: NodeReport, at: datetime) -> Unchecked | None:
+    """Return why the node's update status is uncertain, with advice, or None if it is reliable."""
     last = node.updates
     if node.host is None:
         advice = "provd checks and updates only the nodes that you have imported."
@@ -159,12 +174,12 @@ def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
         return Unchecked(cause="No answer", advice=UPDATES.advice, evidence=(f"{node.name}: {last.updates}",))
     if last.obstacle is not None:
         check = check_obstacle(node.name, last.updates)
-        found = Unchecked(cause=OBSTACLES[last.obstacle], advice=check.advice, evidence=(check.message,))
+        unchecked = Unchecked(cause=OBSTACLES[last.obstacle], advice=check.advice, evidence=(check.message,))
         if last.obstacle in (Obstacle.SUBSCRIPTION, Obstacle.NO_REPOSITORY):
             return evolve(
-                found, label="How to change it", href="/manual/no-subscription", lacks_repository=True
+                unchecked, label="How to change it", href="/manual/no-subscription", lacks_repository=True
             )
-        return found
+        return unchecked
     if (ended := node.ended_support) is not None:
         return Unchecked(cause="Support has ended", advice=ended.advice, evidence=(ended.message(node.name),))
     if last.at - at > UPDATES.overdue_after:
@@ -176,24 +191,27 @@ def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
 
 
 def guest_words(plan: GuestPlan | str) -> str:
-    """What the restart of a node does to its guests, the worst first."""
+    """Return a line that says what the reboot of a node does to its guests, the worst first.
+
+    A text in place of a plan is the reason why that is unknown.
+    """
     if isinstance(plan, str):
         return f"What happens to its guests is unknown. {plan}"
-    stuck = [*plan.left, *(one.guest for one in plan.moves if one.way is Way.STAYS)]
+    stuck = [*plan.left, *(move.guest for move in plan.moves if move.way is Way.STAYS)]
     groups = (
         (stuck, "cannot migrate", "cannot migrate"),
         (plan.shut_down, "must shut down", "must shut down"),
-        ([one for one in plan.restarted if one not in stuck], "restarts", "restart"),
+        ([guest for guest in plan.restarted if guest not in stuck], "restarts", "restart"),
         (
-            [one.guest for one in plan.moves if one.guest not in plan.interrupted],
+            [move.guest for move in plan.moves if move.guest not in plan.interrupted],
             "migrates live",
             "migrate live",
         ),
         (plan.busy, "is busy with a task", "are busy with tasks"),
     )
-    said = [
-        f"{listed([guest.name or str(guest.vmid) for guest in guests], 4)} {many if guests[1:] else one}"
-        for guests, one, many in groups
+    phrases = [
+        f"{listed([guest.name or str(guest.vmid) for guest in guests], 4)} {many if guests[1:] else single}"
+        for guests, single, many in groups
         if guests
     ]
-    return f"Guests: {' · '.join(said)}" if said else "No guest is interrupted"
+    return f"Guests: {' · '.join(phrases)}" if phrases else "No guest is interrupted"

@@ -8,9 +8,12 @@ from provd.web.updates.pending import Unchecked
 
 
 def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]) -> Iterator[Host]:
-    """A profile with a subscription key cannot have the free repository."""
-    names = {name for one in unchecked if one.lacks_repository for name in one.names}
-    for host in (one for one in hosts if one.hostname in names):
+    """Yield the hosts that lack a usable repository and that provd can switch to the no-subscription one.
+
+    provd must be able to log in, and a profile with a subscription key cannot have that repository.
+    """
+    names = {name for group in unchecked if group.lacks_repository for name in group.names}
+    for host in (host for host in hosts if host.hostname in names):
         profile = parts.host_os.system_reader.profiles.of(host)
         if parts.proxmox.access.can_log_in(host) and not profile.subscription_key:
             yield host

@@ -1,4 +1,4 @@
-"""The API of the cluster's renewal. The pages Cluster and Updates use it."""
+"""The API for rollouts, which its routes call renewals. The pages Cluster and Updates use it."""
 
 from collections.abc import Sequence
 from datetime import timedelta
@@ -58,6 +58,7 @@ class RenewalStatus(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that rebuild nodes one by one, and show, pause, resume and end any rollout."""
     routes = Blueprint("renewal", __name__, url_prefix="/api/cluster/renewal")
     rollout_runner = parts.updates.rollouts
 
@@ -76,16 +77,16 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Accepted[RenewalStatus] | CheckedHosts | Response:
         """Rebuild nodes of the cluster, one at a time. Erases their disks."""
         if dry_run:
-            found = await rollout_runner.check(body)
-            names = {report.hostname.lower() for report, _ in found}
-            cluster = next((facts.cluster for _, facts in found if facts.cluster is not None), None)
+            checked = await rollout_runner.check(body)
+            names = {report.hostname.lower() for report, _ in checked}
+            cluster = next((facts.cluster for _, facts in checked if facts.cluster is not None), None)
             if (
                 cluster is not None
                 and body.hosts
-                and any(one.name.lower() not in names for one in cluster.nodes)
+                and any(node.name.lower() not in names for node in cluster.nodes)
             ):
                 cluster = None
-            return checked_hosts(found, whole_cluster=cluster.name if cluster else None, verb="renew")
+            return checked_hosts(checked, whole_cluster=cluster.name if cluster else None, verb="renew")
         await rollout_runner.start(body, g.actor)
         return Accepted({"renewal": rollout_view(parts)})
 
@@ -119,51 +120,56 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def rollout_view(parts: Parts) -> RenewalView | None:
-    renewal = parts.updates.rollouts.latest
-    if renewal is None:
+    """Return the current or last rollout, with the state of each node, or None if there has been none.
+
+    A running rollout of rebuilds also gets its expected end, if the usual times are known.
+    """
+    rollout = parts.updates.rollouts.latest
+    if rollout is None:
         return None
     end = None
-    if renewal.active and not renewal.paused and renewal.kind is Kind.REBUILD:
+    if rollout.active and not rollout.paused and rollout.kind is Kind.REBUILD:
         usual = [
-            parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(one.host_id))
-            for one in renewal.waiting
+            parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(node.host_id))
+            for node in rollout.waiting
         ]
-        left = remaining_seconds(parts, renewal.current)
+        left = remaining_seconds(parts, rollout.current)
         known = [seconds for seconds in usual if seconds is not None]
         if left is not None and len(known) == len(usual):
-            end = expected_end(renewal, now().astimezone(), timedelta(seconds=left), known)
+            end = expected_end(rollout, now().astimezone(), timedelta(seconds=left), known)
     return {
-        "kind": renewal.kind,
-        "started_by": renewal.started_by,
-        "started_at": rfc3339(renewal.started_at),
-        "ended_at": rfc3339(renewal.ended_at) if renewal.ended_at is not None else None,
+        "kind": rollout.kind,
+        "started_by": rollout.started_by,
+        "started_at": rfc3339(rollout.started_at),
+        "ended_at": rfc3339(rollout.ended_at) if rollout.ended_at is not None else None,
         "expected_end": rfc3339(end) if end is not None else None,
-        "window": str(renewal.window) if renewal.window is not None else None,
-        "closes_at": rfc3339(renewal.closes_at) if renewal.closes_at is not None else None,
-        "restart_guests": renewal.restart_guests,
-        "restart_hosts": renewal.restart_hosts,
-        "shut_down_guests": renewal.shut_down_guests,
-        "restore": renewal.restore,
-        "accept_untested": renewal.accept_untested,
-        "paused": renewal.paused or None,
-        "waiting": (renewal.active and not renewal.paused and parts.updates.rollouts.wait.reason) or None,
-        "hosts": [rollout_node_view(turn) for turn in renewal.turns],
+        "window": str(rollout.window) if rollout.window is not None else None,
+        "closes_at": rfc3339(rollout.closes_at) if rollout.closes_at is not None else None,
+        "restart_guests": rollout.restart_guests,
+        "restart_hosts": rollout.restart_hosts,
+        "shut_down_guests": rollout.shut_down_guests,
+        "restore": rollout.restore,
+        "accept_untested": rollout.accept_untested,
+        "paused": rollout.paused or None,
+        "waiting": (rollout.active and not rollout.paused and parts.updates.rollouts.wait.reason) or None,
+        "hosts": [rollout_node_view(node) for node in rollout.turns],
     }
 
 
 def remaining_seconds(parts: Parts, current: RolloutNode | None) -> float | None:
-    """Of the current rebuild. None: unknown."""
+    """Estimate the seconds left in the rollout's current rebuild. 0 if none runs, None if unknown."""
     if current is None or current.operation is None:
         return 0.0
     usual = parts.provisioning.usual_times.rebuild_seconds(parts.fleet.host(current.host_id))
     return max(0.0, usual - (now() - current.operation.started_at).total_seconds()) if usual else None
 
 
-def rollout_node_view(turn: RolloutNode) -> RenewedHostView:
-    operation = turn.operation
+def rollout_node_view(node: RolloutNode) -> RenewedHostView:
+    """Return the API view of one node in a rollout: waiting, running, or the outcome of its operation."""
+    operation = node.operation
     return {
-        "host_id": turn.host_id,
-        "hostname": turn.hostname,
+        "host_id": node.host_id,
+        "hostname": node.hostname,
         "state": "waiting" if operation is None else operation.outcome or "running",
         "operation_id": operation.id if operation is not None else None,
     }

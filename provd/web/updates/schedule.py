@@ -63,6 +63,7 @@ class ScheduleStatus(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show, set, remove and resume the schedule of updates."""
     routes = Blueprint("schedule", __name__, url_prefix="/api/cluster/update/schedule")
     scheduler = parts.updates.scheduler
 
@@ -98,6 +99,8 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def schedule_status(parts: Parts) -> ScheduleStatus:
+    """Return the schedule of updates, its next and last run, and why it is suspended, if it is."""
+
     def read(db: Db) -> ScheduleStatus:
         zone = parts.updates.scheduler.zone_name(db)
         status: ScheduleStatus = {
@@ -127,7 +130,10 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
         }
         if failures := stored.failures(db):
             reason = f"{capitalized(suspension_reason(failures))}."
-            status["suspended"] = {"reason": reason, "operation_ids": [one.id for one in failures]}
+            status["suspended"] = {
+                "reason": reason,
+                "operation_ids": [operation.id for operation in failures],
+            }
         else:
             opens_at, closes_at = rfc3339(opening.opens_at), rfc3339(opening.closes_at)
             status["next_run"] = {"opens_at": opens_at, "closes_at": closes_at}
