@@ -63,10 +63,11 @@ from provd.web.updates import api, history_api, rollout, schedule
 from provd.web.updates import page as updates_page
 
 ROWS_AT_ONCE = 200
+"""The maximum number of activity rows in one chunk of the event stream."""
 
 
 class IdConverter(IntegerConverter):
-    """A row id as ASCII digits, within SQLite's range."""
+    """A URL converter that accepts a row id as ASCII digits, within SQLite's range."""
 
     regex = "[0-9]+"
 
@@ -75,6 +76,7 @@ class IdConverter(IntegerConverter):
 
 
 def create_app(parts: Parts) -> QuartTrio:
+    """Return the Quart app with all pages, API routes, error handlers and security checks registered."""
     app = QuartTrio("provd", static_folder=None, template_folder=None)
     app.url_map.converters["id"] = IdConverter
     errors.install(app)
@@ -166,13 +168,17 @@ def create_app(parts: Parts) -> QuartTrio:
 
     @app.errorhandler(HTTPStatus.NOT_FOUND)
     async def unknown_path(error: HTTPException) -> Response:
+        """Respond with 404: a dashboard page if a signed-in user asks for a page, else a bare error."""
         if "visitor" not in g or request.path.startswith(errors.FOR_PROGRAMS):
             return errors.refusal(HTTPStatus.NOT_FOUND, error.description or "")
         return await pages.missing(NotFound(f"there is no page {request.path}"))
 
     @app.after_request
     async def tell_pages(response: Response) -> Response:
-        """Some requests change only what is in memory, like a check of the doctor or a login request."""
+        """Make the open pages refresh after a successful request that can change something.
+
+        Some requests change only what is in memory, like a check of the doctor or a login request.
+        """
         is_read = request.method in ("GET", "HEAD", "OPTIONS") or "dry_run" in request.args
         if not is_read and response.status_code < HTTPStatus.BAD_REQUEST:
             parts.fleet.page_signal.notify()
@@ -183,7 +189,9 @@ def create_app(parts: Parts) -> QuartTrio:
         bounds=lambda: parts.store.read(activity.bounds),
         change_signal=parts.fleet.page_signal,
         downloads=event_stream.Downloads(
-            current=lambda: [boot_progress.progress_view(one) for one in parts.baremetal.downloads.current()],
+            current=lambda: [
+                boot_progress.progress_view(download) for download in parts.baremetal.downloads.current()
+            ],
             change_signal=parts.baremetal.downloads.change_signal,
         ),
     )
@@ -219,4 +227,5 @@ def create_app(parts: Parts) -> QuartTrio:
 
 
 def frames_after(db: Db, last_id: int) -> event_stream.Frames | None:
+    """Return the next batch of activity rows after `last_id` as server-sent events, or None if none."""
     return event_stream.encode_history(activity.after(db, last_id, ROWS_AT_ONCE), activity_view)

@@ -7,6 +7,8 @@ from quart.wrappers.response import ResponseBody
 
 
 class _Body(ResponseBody):
+    """A response body that streams the chunks of an async iterator."""
+
     def __init__(self, pieces: AsyncIterator[bytes]) -> None:
         self._pieces = pieces
 
@@ -14,14 +16,17 @@ class _Body(ResponseBody):
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        """Required by Quart."""
+        """Do nothing. Quart requires this method."""
 
     def __aiter__(self) -> AsyncIterator[bytes]:
         return self._pieces
 
 
 def streamed(pieces: AsyncIterator[bytes], content_type: str, name: str) -> Response:
-    """`name` must be safe in a header."""
+    """Return a response that streams `pieces` as a file download called `name`, without a time limit.
+
+    `name` must be safe in a header.
+    """
     # Quart also calls the handler for HEAD.
     response = Response(_Body(pieces) if request.method == "GET" else b"", content_type=content_type)
     response.headers["Content-Disposition"] = f'attachment; filename="{name}"'

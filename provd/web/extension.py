@@ -15,7 +15,10 @@ VARIABLE = "PROVD_EXTENSION"
 
 
 def install(app: Quart, environ: Mapping[str, str]) -> None:
-    """Raises `ConfigError`."""
+    """Import the module that `PROVD_EXTENSION` names, if it is set, and call its `install(app)`.
+
+    Raises `ConfigError` if the module or the function cannot be loaded.
+    """
     if not (name := environ.get(VARIABLE)):
         return
     try:

@@ -28,7 +28,9 @@ from provd.store.host_options import options_to_json
 View = Mapping[str, object]
 
 Time = Annotated[str, datetime]
+"""A time as RFC 3339 text. The API's documentation shows it as a `date-time`."""
 Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers", "maintenance"]
+"""The reasons why a host can need the operator's attention."""
 
 
 class BuildView(TypedDict):
@@ -174,6 +176,7 @@ class ServerTypeView(TypedDict):
 
 
 def health_view(report: NodeReport) -> NodeHealthView:
+    """Return a node's health as JSON: its status, degraded pools, updates and last configuration backup."""
     health, reading = report.health, report.reading
     return {
         "node": report.name,
@@ -205,7 +208,11 @@ def host_view(
     builds: Sequence[Operation],
     node: NodeReport | None = None,
 ) -> HostView:
-    """`operation` is the active one, `due` when the host must have left its state; `builds`: newest last."""
+    """Return a host as JSON, with its expected next step, its recent operations and its health.
+
+    `operation` is the active one, and `due` is when the host must have left its state. `builds` has the
+    newest operation last.
+    """
     paused = operation is not None and bool(operation.paused)
     milestone = None if paused else MILESTONES.get(host.state)
     expected = milestone.expected if milestone else None
@@ -235,12 +242,12 @@ def host_view(
         "attention": attention,
         "health": health_view(node) if node is not None else None,
         "usual": attrs.asdict(usual) if usual else None,
-        "builds": [build_view(one) for one in builds],
+        "builds": [build_view(build) for build in builds],
     }
 
 
 def build_view(operation: Operation) -> BuildView:
-    """An operation in the strip of earlier operations."""
+    """Return an operation as short JSON (id, kind, outcome, times), for a host's list of earlier ones."""
     return {
         "id": operation.id,
         "kind": operation.kind,
@@ -251,6 +258,7 @@ def build_view(operation: Operation) -> BuildView:
 
 
 def operation_view(operation: Operation) -> OperationView:
+    """Return an operation as JSON, with its outcome and the cause of a failure."""
     return {
         "id": operation.id,
         "host_id": operation.host_id,
@@ -270,6 +278,7 @@ def operation_view(operation: Operation) -> OperationView:
 
 
 def activity_view(activity: Activity) -> ActivityView:
+    """Return a row of the activity log as JSON."""
     return {
         "id": activity.id,
         "at": rfc3339(activity.at),
@@ -285,6 +294,7 @@ def activity_view(activity: Activity) -> ActivityView:
 
 
 def sighting_view(sighting: Sighting) -> SightingView:
+    """Return a discovered, unregistered machine as JSON, with the vendor of its NIC."""
     return {
         "mac": str(sighting.mac),
         "address": sighting.address,
@@ -312,5 +322,5 @@ def server_type_view(server_type: ServerType) -> ServerTypeView:
 
 
 def rfc3339(at: datetime) -> str:
-    """RFC 3339, UTC."""
+    """Format a time as RFC 3339 in UTC, with milliseconds and a trailing `Z`."""
     return at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -1,4 +1,4 @@
-"""The numbers in the navigation. Each page carries them, so they come from stored results."""
+"""The counts in the navigation bar. Every page shows them, so they come from stored results."""
 
 import logging
 from collections.abc import Mapping
@@ -13,7 +13,11 @@ log = logging.getLogger("provd.web.navigation")
 
 
 def counts(parts: Parts, known: Mapping[str, int] | None = None) -> Mapping[str, int]:
-    """By the path of the page. They count findings: what provd has not checked yet is not among them."""
+    """Return the counts for the navigation bar by page path, or none at all after an error.
+
+    They count findings: what provd has not checked yet is not among them. `known` has the counts that the
+    caller has computed already.
+    """
     try:
         return _counts(parts, known or {})
     except Exception:
@@ -23,10 +27,14 @@ def counts(parts: Parts, known: Mapping[str, int] | None = None) -> Mapping[str,
 
 
 def _counts(parts: Parts, known: Mapping[str, int]) -> Mapping[str, int]:
+    """Count the discovered machines, the nodes with updates and the nodes at risk, by page path.
+
+    The count for `/updates` is taken from `known` if it is there.
+    """
     if (updatable := known.get("/updates")) is None:
         updatable = pending_of(list(parts.monitoring.node_watch.reports().values()), {}, now()).updatable
     return {
-        "/add": sum(not one.ignored for one in parts.store.read_cached(hosts.sightings)),
+        "/add": sum(not sighting.ignored for sighting in parts.store.read_cached(hosts.sightings)),
         "/updates": updatable,
         "/recovery": len(at_risk(parts.recovery.forecasts.current())),
     }

@@ -44,11 +44,13 @@ THEMES = ("light", "dark")
 
 @frozen
 class Tab:
+    """An entry of the main navigation bar."""
+
     href: str
     name: str
     icon: str
     counted: str = ""
-    """What its number means."""
+    """The words that say what the tab's count means."""
 
 
 NAVIGATION = (
@@ -65,27 +67,32 @@ MENU = {
     "/doctor": "Doctor",
     "/access": "Access",
 }
+"""The names of the pages in the settings menu, by path."""
 FOR_ADMINS = ("/settings", "/access")
+"""The paths in `MENU` that only admins see."""
 
-PAGE_NAMES = {one.href: one.name for one in NAVIGATION} | MENU
+PAGE_NAMES = {tab.href: tab.name for tab in NAVIGATION} | MENU
 
 
 @frozen
 class Pages:
-    """Common data of all pages."""
+    """The data that all pages of the dashboard share. Handlers start a page with `open`."""
 
     server_types: ServerTypes
     store: Store
     counts: Callable[[Mapping[str, int]], Mapping[str, int]] = dict
-    """The numbers in the navigation, given those that are known already."""
+    """Returns the counts for the navigation bar, given those that are known already."""
     changes: ChangeSignal = field(factory=ChangeSignal)
 
     def open(self, template: str) -> "Page":
-        """Call this before reading the data of the page. Later changes then arrive as events."""
+        """Return a `Page` for `template` that remembers the newest activity row and the current revision.
+
+        Call this before reading the data of the page. Later changes then arrive as events.
+        """
         return Page(self, template, self.store.read(activity.bounds)[1], self.changes.count)
 
     async def missing(self, error: NotFound) -> Response:
-        """The error handler for pages: a 404 page."""
+        """Return a 404 page that shows the error's message. This is the error handler for pages."""
         reason = str(error)
         response = self.open("missing.html").draw(reason=capitalized(reason))
         response.status_code = 404
@@ -94,23 +101,26 @@ class Pages:
 
 @frozen
 class Page:
+    """A page that is about to be rendered, with the position from which it follows the event stream."""
+
     pages: Pages
     template: str
     after: int
     """The newest activity row on the page, after which its event stream starts."""
     revision: int
-    """If the event stream reports another one, the page refreshes."""
+    """The change count when the page was opened. If the event stream reports another, it refreshes."""
     counts: Mapping[str, int] = field(factory=dict)
 
     def knowing(self, counts: Mapping[str, int]) -> "Page":
-        """With numbers of the navigation that its view has worked out anyway."""
+        """Return a copy of the page with navigation counts that its handler has computed anyway."""
         return evolve(self, counts=counts)
 
     def draw(self, **context: object) -> Response:
+        """Render the page and return it as an HTML response, or 304 if a refresh finds it unchanged."""
         return respond(self.render(**context))
 
     def render(self, **context: object) -> str:
-        """The whole page, or only its content if requested."""
+        """Return the HTML of the whole page, or only of its content if the request has `X-Fragment`."""
         content_only = wants_fragment()
         return (
             environment()
@@ -141,23 +151,27 @@ class Page:
 
 
 def menu_for(role: str) -> Mapping[str, str]:
+    """Return the entries of the settings menu that this role may open, as names by path."""
     return {href: name for href, name in MENU.items() if role == "admin" or href not in FOR_ADMINS}
 
 
 def hidden_below(role: str) -> str:
-    """The attribute for a control that needs this role. It stays in the page, where scripts expect it."""
+    """Return the HTML attribute ` hidden` if the signed-in user lacks `role`, else an empty text.
+
+    The control stays in the page, where scripts expect it.
+    """
     return "" if g.visitor.role.includes(Role(role)) else " hidden"
 
 
 def section_of(path: str) -> str:
-    """The page of the navigation that `path` belongs to."""
+    """Return the path of the navigation entry that the page at `path` belongs to."""
     if path.startswith(("/hosts/", "/ops/")):
         return "/add" if path.endswith(("/add", "/join")) else "/"
     return f"/{path.split('/')[1]}"
 
 
 def respond(html: str) -> Response:
-    """304 if an open page has this content already."""
+    """Return `html` as a response. A fragment request gets an ETag, and 304 if it has this content."""
     response = Response(html, content_type="text/html; charset=utf-8")
     if wants_fragment():
         etag = blake2b(html.encode(), digest_size=12).hexdigest()
@@ -168,26 +182,32 @@ def respond(html: str) -> Response:
 
 
 def wants_fragment() -> bool:
-    """Whether an open page requests a part of itself."""
+    """Whether the request comes from an open page that reloads a part of itself (`X-Fragment`)."""
     return "X-Fragment" in request.headers
 
 
 def fragment(template: str, **context: object) -> Response:
-    """A part of a page that is loaded separately."""
+    """Render a template without the page layout, for a part of a page that is loaded separately."""
     html = environment().get_template(template).render(**context)
     return Response(html, content_type="text/html; charset=utf-8")
 
 
 def chosen_theme() -> str:
-    """The theme of the user; empty: the system's. `static/common/theme.js` sets the cookie."""
+    """Return the theme in the user's cookie, `light` or `dark`. Empty means the system's theme.
+
+    `static/common/theme.js` sets the cookie.
+    """
     theme = request.cookies.get("theme", "")
     return theme if theme in THEMES else ""
 
 
 @cache
 def environment() -> Environment:
-    """Undefined names are errors, and all values are escaped."""
-    made = Environment(
+    """Return the shared Jinja environment with provd's filters.
+
+    Undefined names are errors, and all values are escaped.
+    """
+    env = Environment(
         loader=PackageLoader("provd.web"),
         autoescape=True,
         undefined=StrictUndefined,
@@ -195,12 +215,12 @@ def environment() -> Environment:
         lstrip_blocks=True,
         extensions=[KeepLineBreaks],
     )
-    made.filters |= {
+    env.filters |= {
         "iso": lambda at: rfc3339(at) if isinstance(at, datetime) else at or "",
-        "moment": lambda at: f"{_parse(at):%Y-%m-%d %H:%M:%S} UTC" if at else "",
-        "clock": lambda at: f"{_parse(at):%d %b %H:%M}" if at else "",
-        "lasting": lambda since, until: duration(_seconds(since, until)) if since and until else "",
-        "due": lambda by, at: due(_seconds(at, by)) if by and at else "",
+        "moment": lambda at: f"{_parse_time(at):%Y-%m-%d %H:%M:%S} UTC" if at else "",
+        "clock": lambda at: f"{_parse_time(at):%d %b %H:%M}" if at else "",
+        "lasting": lambda since, until: duration(_seconds_between(since, until)) if since and until else "",
+        "due": lambda by, at: due(_seconds_between(at, by)) if by and at else "",
         "roughly": roughly,
         "bytes": size,
         "capitalized": capitalized,
@@ -215,15 +235,19 @@ def environment() -> Environment:
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",
     }
-    made.globals |= {"rebuild_states": REBUILD_STATES, "hidden_below": hidden_below}
-    return made
+    env.globals |= {"rebuild_states": REBUILD_STATES, "hidden_below": hidden_below}
+    return env
 
 
 # --- filters --------------------------------------------------------------------------------------
 
 
 def group(host: View) -> str:
-    """The filter on the hosts page that `host` belongs to."""
+    """Return the status filter of the hosts page that `host` falls under.
+
+    That is `failed`, `offline`, `waiting` (it needs attention), `maintenance`, its state if it is settled and
+    idle, or else `working`.
+    """
     node = cast("NodeHealthView | None", host.get("health"))
     status = node["status"] if node is not None else Status.WELL
     if host["attention"] == "failed":
@@ -239,14 +263,17 @@ def group(host: View) -> str:
 
 
 def place(step: State, state: State) -> str:
-    """The position of `step` relative to the host's state."""
+    """Return `done`, `here` or `ahead`: where the rebuild step `step` lies relative to the host's state.
+
+    Every step is ahead of a host that is not being rebuilt.
+    """
     if state not in REBUILD_STATES or REBUILD_STATES.index(step) > REBUILD_STATES.index(state):
         return "ahead"
     return "here" if step == state else "done"
 
 
 def duration(seconds: float) -> str:
-    """In the two largest units, as in `static/common/durations.js`."""
+    """Format seconds in the two largest units, like `3 h 5 min`, as `static/common/durations.js` does."""
     whole = max(0, int(seconds))
     days, hours, minutes = whole // 86_400, whole // 3_600 % 24, whole // 60 % 60
     if days:
@@ -257,7 +284,7 @@ def duration(seconds: float) -> str:
 
 
 def roughly(seconds: float) -> str:
-    """A usual duration, rounded."""
+    """Format a typical duration, rounded to seconds below 90 s, and to minutes from there on."""
     if seconds < 90:
         return f"{max(1, int(seconds + 0.5))} s"
     minutes = int(seconds / 60 + 0.5)
@@ -265,12 +292,14 @@ def roughly(seconds: float) -> str:
 
 
 def due(seconds: float) -> str:
+    """Describe a deadline that is `seconds` away: "times out in …", or "overdue for …" if negative."""
     return f"times out in {duration(seconds)}" if seconds >= 0 else f"overdue for {duration(-seconds)}"
 
 
-def _seconds(since: str, until: str) -> float:
-    return (_parse(until) - _parse(since)).total_seconds()
+def _seconds_between(since: str, until: str) -> float:
+    """Return the seconds between two RFC 3339 times."""
+    return (_parse_time(until) - _parse_time(since)).total_seconds()
 
 
-def _parse(at: str) -> datetime:
+def _parse_time(at: str) -> datetime:
     return datetime.fromisoformat(at)

@@ -6,10 +6,10 @@ from markupsafe import Markup, escape
 
 
 def source_words(name: str) -> str:
-    """`Saved settings 12` for `snapshot-12`."""
+    """Return the display name for a source's API name, such as `Saved settings 12` for `snapshot-12`."""
     return name.replace("snapshot", "saved settings").replace("-", " ").capitalize()
 
 
 def prose(text: str) -> Markup:
-    """Escapes `text`, and shows what it has between backticks as code."""
+    """Escape `text` as HTML, and show what it has between backticks as code."""
     return Markup(re.sub(r"`([^`\n]+)`", r"<code>\1</code>", str(escape(text))))  # noqa: S704

@@ -24,6 +24,7 @@ from provd.web.rendering import Pages
 
 
 def parse_hours(hours: int) -> int:
+    """Return a token's lifetime in hours. Raises `Invalid` unless it is between one hour and ten years."""
     if not 0 < hours <= 24 * 3650:
         raise Invalid("must be at most ten years")
     return hours
@@ -94,12 +95,15 @@ class LinkView(TypedDict):
 
 
 def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blueprint:
+    """Return the routes of the access page, and of the API for sessions, tokens and sign-in links."""
     access = Blueprint("access", __name__)
 
     def sessions() -> list[SessionView]:
+        """Return the valid browser sessions as JSON."""
         return [session_view(session) for session in auth.list_sessions(fleet.store, now())]
 
     def tokens() -> list[TokenView]:
+        """Return all API tokens as JSON, without their secrets."""
         return [token_view(token) for token in auth.list_tokens(fleet.store)]
 
     @access.get("/api/sessions")

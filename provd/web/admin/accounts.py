@@ -1,4 +1,4 @@
-"""The API of the roles of Proxmox VE accounts."""
+"""The API that gives Proxmox VE accounts a role in provd."""
 
 from collections.abc import Sequence
 from typing import TypedDict
@@ -35,6 +35,7 @@ class AccountList(TypedDict):
 
 
 def blueprint(fleet: Fleet) -> Blueprint:
+    """Return the API routes that list, set and remove the roles of Proxmox VE accounts."""
     routes = Blueprint("accounts", __name__)
 
     @routes.get("/api/accounts")
@@ -50,7 +51,7 @@ def blueprint(fleet: Fleet) -> Blueprint:
 
         It applies to its open sessions too.
         """
-        _check(name)
+        _check_changeable(name)
         by = g.actor
 
         def work(change: Change) -> None:
@@ -72,7 +73,7 @@ def blueprint(fleet: Fleet) -> Blueprint:
 
         Its sessions end. The account stays in Proxmox VE.
         """
-        _check(name)
+        _check_changeable(name)
         by = g.actor
 
         def work(change: Change) -> None:
@@ -88,10 +89,12 @@ def blueprint(fleet: Fleet) -> Blueprint:
 
 
 def account_views(db: Db) -> list[AccountView]:
+    """Return the Proxmox VE accounts that have a role in provd, as JSON."""
     return [{"name": name, "role": role} for name, role in accounts.roles(db).items()]
 
 
-def _check(name: str) -> None:
+def _check_changeable(name: str) -> None:
+    """Raise `Invalid` unless `name` is `user@realm`, and `Conflict` for root@pam, whose role is fixed."""
     if not is_account(name):
         raise Invalid(f"{name[:70]!r} is not an account: use user@realm, for example anna@pve", "name")
     if name == ROOT:

@@ -20,16 +20,19 @@ Schema = Mapping[str, Any]
 
 @frozen
 class Documentation:
+    """The API's documentation, as an OpenAPI document and as HTML."""
+
     openapi: Schema
     html: str
 
 
 def blueprint(app: Quart, pages: Pages, url: str) -> Blueprint:
+    """Return the routes of the API's documentation: `/api/openapi.json` and the page `/api/docs`."""
     routes = Blueprint("api_docs", __name__)
     written: list[Documentation] = []
 
     async def documentation() -> Documentation:
-        """Written at the first request, in a thread, because that takes a while."""
+        """Return the documentation. The first request generates it, in a thread, as that takes a while."""
         if not written:
             written.append(await trio.to_thread.run_sync(write, app, url))
         return written[0]
@@ -53,6 +56,7 @@ def blueprint(app: Quart, pages: Pages, url: str) -> Blueprint:
 
 
 def write(app: Quart, url: str) -> Documentation:
+    """Generate the OpenAPI document of `app`, and the HTML reference with curl examples for `url`."""
     from provd.web.http.openapi import document  # loads the parser of Python only if it is needed
 
     openapi = document(app, __version__)
@@ -68,7 +72,7 @@ def write(app: Quart, url: str) -> Documentation:
 
 
 def curl(url: str, method: str, operation: Schema, schemas: Mapping[str, Schema]) -> str:
-    """A command with everything that is required."""
+    """Return an example curl command for an API operation, with everything that it requires."""
     words = ["curl"] + ([] if method == "GET" else ["-X", method])
     if operation["security"]:
         words += ["-H", "Authorization: Bearer TOKEN"]
@@ -89,7 +93,7 @@ def curl(url: str, method: str, operation: Schema, schemas: Mapping[str, Schema]
 
 
 def example(schema: Schema, schemas: Mapping[str, Schema]) -> object:
-    """The shortest valid value."""
+    """Return a minimal example value for a JSON schema. Objects get only their required properties."""
     if "$ref" in schema:
         return example(schemas[schema["$ref"].rpartition("/")[2]], schemas)
     if "anyOf" in schema:

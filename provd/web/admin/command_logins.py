@@ -18,13 +18,15 @@ from provd.web.http import auth
 from provd.web.http.endpoints import Created, endpoint
 
 LETTERS = "BCDFGHJKLMNPQRSTVWXZ"
-"""No vowels, so that no code is a word, and nothing that looks like a digit."""
+"""The letters of a login code: no vowels, so that no code is a word, and none that looks like a digit."""
 LIFETIME = 600.0
+"""The seconds after which a login request expires."""
 MOST = 16
-"""Anyone can send requests."""
+"""The maximum number of login requests that are kept, because anyone can send them."""
 
 
 def parse_token_name(text: str) -> str:
+    """Return `text` if it is a valid name for a token or user. Raises `Invalid` otherwise."""
     auth.check_name(text)
     return text
 
@@ -53,38 +55,47 @@ class ConfirmRequest:
 
 @define(eq=False, kw_only=True)
 class Login:
+    """A request of `provd login` for an API token, which an admin has to confirm."""
+
     name: str
     address: str
     code: str = field(factory=lambda: "-".join(_letters(4) for _ in range(2)))
     secret: Secret = field(factory=Secret.random)
-    """Known only to the command that waits for its token."""
+    """The secret that picks up the token. Only the waiting command knows it."""
     expires_at: float = field(factory=lambda: trio.current_time() + LIFETIME)
     token: Secret | None = None
-    """Set when an admin has confirmed the login."""
+    """The API token, once an admin has confirmed the login."""
 
 
 class Logins:
+    """The open requests of `provd login`, in memory."""
+
     def __init__(self) -> None:
         self._waiting: list[Login] = []
 
     def waiting(self) -> list[Login]:
-        """Those without a decision."""
+        """Return the unexpired login requests that no admin has confirmed or refused yet."""
         return [login for login in self._current() if login.token is None]
 
     def add(self, name: str, address: str) -> Login:
-        """Replaces an earlier request of this address, and the oldest one if there are too many."""
+        """Create and return a login request.
+
+        It replaces an earlier request of this address, and the oldest one if there are too many.
+        """
         login = Login(name=name, address=address)
         others = [other for other in self._current() if other.address != address]
         self._waiting = [*others[-MOST + 1 :], login]
         return login
 
     def with_code(self, code: str) -> Login:
+        """Return the unconfirmed login request with this code, in either case. Raises `NotFound`."""
         found = next((login for login in self.waiting() if login.code == code.upper()), None)
         if found is None:
             raise NotFound(f"there is no login request with the code {code[:20]}. Run `provd login` again")
         return found
 
     def with_secret(self, secret: Secret) -> Login:
+        """Return the login request with this secret, confirmed or not. Raises `NotFound` if it is gone."""
         found = next((login for login in self._current() if login.secret == secret), None)
         if found is None:
             raise NotFound("the login was refused, or nobody confirmed it within 10 minutes")
@@ -94,6 +105,7 @@ class Logins:
         self._waiting.remove(login)
 
     def _current(self) -> list[Login]:
+        """Drop the expired login requests, and return the others."""
         self._waiting = [login for login in self._waiting if login.expires_at > trio.current_time()]
         return self._waiting
 
@@ -117,6 +129,7 @@ class LoginView(TypedDict):
 
 
 def blueprint(fleet: Fleet, logins: Logins) -> Blueprint:
+    """Return the API routes that request, confirm and refuse a login, and that hand out its token."""
     routes = Blueprint("command_logins", __name__)
 
     @routes.post("/api/logins")
@@ -157,8 +170,10 @@ def login_view(login: Login) -> LoginView:
 
 
 async def _create_token(fleet: Fleet, name: str, role: Role, by: str) -> Secret:
-    """With a number after the name if there is such a token. Anyone can choose the name, so an existing
-    token is not replaced."""
+    """Create an API token, with a number after its name if the name is taken.
+
+    Anyone can choose the name, so an existing token is not replaced. Raises `Conflict` if 99 names are taken.
+    """
     for number in range(1, 100):
         try:
             suffix = f" {number}" if number > 1 else ""
@@ -169,4 +184,5 @@ async def _create_token(fleet: Fleet, name: str, role: Role, by: str) -> Secret:
 
 
 def _letters(count: int) -> str:
+    """Return `count` random letters for a login code."""
     return "".join(secrets.choice(LETTERS) for _ in range(count))

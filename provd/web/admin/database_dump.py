@@ -19,7 +19,7 @@ SQLITE = "application/vnd.sqlite3"
 
 
 class Copy(ResponseBody):
-    """The content of `path`, which is deleted when it is open."""
+    """A response body that streams a temporary file. The file is deleted as soon as it is open."""
 
     def __init__(self, path: Path) -> None:
         self._file = path.open("rb")
@@ -35,12 +35,14 @@ class Copy(ResponseBody):
         return self
 
     async def __anext__(self) -> bytes:
+        """Read the next chunk of the file in a thread, and stop at its end."""
         if piece := await trio.to_thread.run_sync(self._file.read, PIECE):
             return piece
         raise StopAsyncIteration
 
 
 def blueprint(store: Store) -> Blueprint:
+    """Return the route `/api/backup`, which downloads a copy of the SQLite database."""
     routes = Blueprint("backup", __name__)
 
     @routes.get("/api/backup")
@@ -50,6 +52,7 @@ def blueprint(store: Store) -> Blueprint:
         path = store.path.with_name(f"provd.backup-{secrets.token_hex(4)}.db")
 
         def save() -> Copy:
+            """Copy the database to a temporary file, and return a response body that streams it."""
             # With a connection of its own, because this takes seconds for a long history.
             with closing(connect(store.path)) as db:
                 back_up(db, path)

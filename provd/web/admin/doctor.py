@@ -33,6 +33,7 @@ class RouterList(TypedDict):
 
 
 def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
+    """Return the routes of the doctor page, and of the API that runs the checks and shows their report."""
     routes = Blueprint("doctor", __name__)
 
     @routes.get("/api/doctor")
@@ -76,6 +77,7 @@ def blueprint(doctor: Doctor, notifier: Notifier, pages: Pages) -> Blueprint:
 
 
 def report_view(report: Report | None) -> ReportView:
+    """Return a doctor report as JSON: its time, overall health and checks. All are empty without a report."""
     if report is None:
         return {"at": None, "healthy": None, "checks": []}
     return {

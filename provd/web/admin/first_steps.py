@@ -1,4 +1,4 @@
-"""What a new installation still lacks on the way to its first new node, in order."""
+"""The setup guide: what a new installation of provd still needs before its first new node, in order."""
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
@@ -21,7 +21,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
 LOOK_BACK = 50
-"""Operations. Whoever has started so many inspections needs no guide."""
+"""The number of recent operations that are examined. Whoever has started so many needs no guide."""
 
 
 class FirstStep(StrEnum):
@@ -41,12 +41,13 @@ STEPS: Mapping[FirstStep, tuple[str, str]] = {
     FirstStep.MACHINE: ("Boot the new machine from the network", "provd machine discovered"),
     FirstStep.SELFTEST: ("Test the installation (optional)", "provd selftest"),
 }
+"""The title and the command of each setup step."""
 OPTIONAL = (FirstStep.CLUSTER, FirstStep.SELFTEST)
 
 IMPORT = ("Import the nodes of your cluster", "provd cluster import")
-"""In place of the connection, if provd has access to a cluster."""
+"""The texts of the cluster step if provd has access to a cluster, but no hosts."""
 CONNECT = ("Connect your cluster", "provd cluster connect")
-"""If the configuration names it."""
+"""The texts of the cluster step if the configuration names a cluster, but provd has no access or hosts."""
 
 CHECKS: Mapping[FirstStep, str] = {
     FirstStep.NETWORK: "Network",
@@ -54,7 +55,7 @@ CHECKS: Mapping[FirstStep, str] = {
     FirstStep.IMAGE: "Image",
     FirstStep.MACHINE: "Machines",
 }
-"""The checks of the readiness that only repeat an open step."""
+"""The name of the readiness check that only repeats each unfinished setup step."""
 
 
 class FirstStepView(TypedDict):
@@ -82,6 +83,7 @@ class GuideChoice:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the API routes that show the setup guide and change its mode."""
     routes = Blueprint("first_steps", __name__)
 
     @routes.get("/api/first-steps")
@@ -101,6 +103,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def first_steps_view(parts: Parts) -> FirstStepsView:
+    """Return the state of the setup guide as JSON: its steps, which are done, and the next one."""
     config, access = parts.config, parts.proxmox.access
     has_hosts = bool(parts.store.read_cached(hosts.everyone))
     done = {
@@ -109,14 +112,14 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
         FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
-        FirstStep.SELFTEST: any(one.proven_by for one in parts.store.read_cached(images.everything)),
+        FirstStep.SELFTEST: any(image.proven_by for image in parts.store.read_cached(images.everything)),
     }
     texts, choice = dict(STEPS), parts.store.read_cached(guide.chosen)
     if choice is Guide.WITHOUT_NETWORK_BOOT:
         texts[FirstStep.CLUSTER] = ("Connect your cluster", STEPS[FirstStep.CLUSTER][1])
     if access.exists and not has_hosts:
         texts[FirstStep.CLUSTER] = IMPORT if access.credentials.has_own_access else CONNECT
-    if inspected := _inspected(parts):
+    if inspected := _inspected_hosts(parts):
         name = inspected[0].hostname
         texts[FirstStep.MACHINE] = (f"Install {name}", f"provd host install {name}")
     steps = [
@@ -125,8 +128,8 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         if step is not FirstStep.SELFTEST or access.exists
     ]
     complete = all(is_done for step, is_done in done.items() if step not in OPTIONAL)
-    shown = _shown(steps, choice, complete=complete)
-    following = next(iter(_waiting(parts, shown, choice, creates=False)), None)
+    shown = _shown_steps(steps, choice, complete=complete)
+    following = next(iter(_remaining_steps(parts, shown, choice, creates=False)), None)
     can_install = all(done[step] for step in (FirstStep.NETWORK, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE))
     return {
         "complete": complete,
@@ -137,46 +140,59 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     }
 
 
-def _shown(steps: Sequence[FirstStepView], choice: Guide, *, complete: bool) -> Sequence[FirstStepView]:
+def _shown_steps(steps: Sequence[FirstStepView], choice: Guide, *, complete: bool) -> Sequence[FirstStepView]:
+    """Return the setup steps that the guide shows: none if it is complete or closed.
+
+    Without PXE boot it shows only the cluster step, until that is done. Otherwise it shows all.
+    """
     if complete or choice is Guide.CLOSED:
         return ()
     if choice is Guide.WITHOUT_NETWORK_BOOT:
-        return [one for one in steps if one["step"] is FirstStep.CLUSTER and not one["done"]]
+        return [step for step in steps if step["step"] is FirstStep.CLUSTER and not step["done"]]
     return steps
 
 
-def _waiting(
+def _remaining_steps(
     parts: Parts, shown: Sequence[FirstStepView], choice: Guide, *, creates: bool
 ) -> Sequence[FirstStepView]:
-    """Whoever registers a host without a cluster does not want to connect one."""
+    """Return the steps in `shown` that are still to do.
+
+    The full guide skips the cluster step if there is no cluster and the user `creates` one or has registered
+    a host: whoever does that does not want to connect one.
+    """
     creates = creates or bool(parts.store.read_cached(hosts.everyone))
     skips = choice is Guide.OPEN and creates and not parts.proxmox.access.exists
-    return [one for one in shown if not one["done"] and not (skips and one["step"] is FirstStep.CLUSTER)]
+    return [step for step in shown if not step["done"] and not (skips and step["step"] is FirstStep.CLUSTER)]
 
 
 def postponed_checks(parts: Parts) -> Sequence[str]:
-    """The checks of the readiness that only repeat a step which the operator has put off."""
+    """Return the names of the readiness checks that only repeat a setup step that the operator has put off.
+
+    There are none while the full guide is open.
+    """
     if parts.store.read_cached(guide.chosen) is Guide.OPEN:
         return ()
     return guided_checks(parts)
 
 
 def guided_checks(parts: Parts) -> Sequence[str]:
-    """The checks of the readiness that only repeat an open step."""
+    """Return the names of the readiness checks that only repeat an unfinished step of the setup guide."""
     view = first_steps_view(parts)
-    return [CHECKS[one["step"]] for one in view["steps"] if not one["done"] and one["step"] in CHECKS]
+    return [CHECKS[step["step"]] for step in view["steps"] if not step["done"] and step["step"] in CHECKS]
 
 
-def _inspected(parts: Parts) -> Sequence[Host]:
-    """Hosts that are not installed yet."""
+def _inspected_hosts(parts: Parts) -> Sequence[Host]:
+    """Return the hosts that are not installed yet: their last operation is a running or passed inspection."""
     waiting = parts.store.read_cached(inspections.open_hosts)
     return [host for host in parts.store.read_cached(hosts.everyone) if host.id in waiting]
 
 
 def _is_in_use(db: Db) -> bool:
-    """Whether somebody has done more than to import members, to inspect machines and to test."""
+    """Whether somebody has done more with provd than import nodes, inspect machines and run self-tests."""
     latest = operations.latest(db, LOOK_BACK)
-    if len(latest) == LOOK_BACK or any(one.kind not in (Kind.INSPECTION, Kind.SELFTEST) for one in latest):
+    if len(latest) == LOOK_BACK or any(
+        operation.kind not in (Kind.INSPECTION, Kind.SELFTEST) for operation in latest
+    ):
         return True
     return any(
         host.state is State.REGISTERED and inspections.latest(db, host.id) is None
@@ -185,10 +201,13 @@ def _is_in_use(db: Db) -> bool:
 
 
 def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
-    """For `add/add.html`. `creates`: the reader wants a new cluster."""
+    """Return the values with which `add/add.html` shows the setup guide.
+
+    `creates` says that the reader wants a new cluster.
+    """
     view, access = first_steps_view(parts), parts.proxmox.access
-    steps = _shown(view["steps"], view["guide"], complete=view["complete"])
-    waiting = [one["step"] for one in _waiting(parts, steps, view["guide"], creates=creates)]
+    steps = _shown_steps(view["steps"], view["guide"], complete=view["complete"])
+    waiting = [step["step"] for step in _remaining_steps(parts, steps, view["guide"], creates=creates)]
     installs = view["guide"] is Guide.OPEN
     downloads = (job for job in parts.baremetal.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {
@@ -202,5 +221,5 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
         "network": {} if parts.config.network_confirmed else parts.admin.settings.proposed_network(),
         "download": max(downloads, key=lambda job: job.id, default=None),
         "server_type": default_server_type(parts.server_types),
-        "inspected": _inspected(parts),
+        "inspected": _inspected_hosts(parts),
     }

@@ -11,6 +11,7 @@ LONGEST_QUERY = 200
 
 
 def blueprint(dashboard: Pages) -> Blueprint:
+    """Return the routes that serve the manual's pages, its search and its attached files."""
     routes = Blueprint("manual", __name__)
     routes.register_error_handler(NotFound, dashboard.missing)
 
@@ -35,6 +36,10 @@ def blueprint(dashboard: Pages) -> Blueprint:
 
 
 def read(name: str, query: str) -> dict[str, object]:
+    """Return the template values for the manual page `name`: its HTML, the chapters and the search results.
+
+    Raises `NotFound` if there is no such page.
+    """
     from provd.admin.manual.html import address_of, render  # loads the parser only if it is needed
     from provd.admin.manual.search import search
 
@@ -44,7 +49,7 @@ def read(name: str, query: str) -> dict[str, object]:
         "title": "Manual" if name == START else page.title,
         "text": render(page),
         "chapters": chapters(),
-        "addresses": {one.name: address_of(one) for one in pages().values()},
+        "addresses": {other.name: address_of(other) for other in pages().values()},
         "query": query,
         "matches": search(query) if query else [],
     }

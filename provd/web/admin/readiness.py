@@ -55,9 +55,10 @@ PAGES: Mapping[str, str] = {
     "Root password": "/settings#root-password",
     "Server types": "/settings#server-types",
 }
-"""Where to find out more."""
+"""The page with more about each check, by the check's name."""
 
 FAILURES_SHOWN = timedelta(hours=1)
+"""How long the failure of a background task is reported."""
 
 
 class ReadinessCheckView(CheckView):
@@ -74,6 +75,7 @@ class ReadinessView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the route `/api/readiness`, which shows what provd needs before it can rebuild hosts."""
     routes = Blueprint("readiness", __name__)
 
     @routes.get("/api/readiness")
@@ -86,6 +88,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def readiness_view(parts: Parts) -> ReadinessView:
+    """Run all readiness checks, and return them as JSON with a summary. provd is ready if all are OK."""
     checks = [found for check in CHECKS if (found := check(parts)) is not None]
     missing = most_urgent_first(check for check in checks if check.result is not Result.OK)
     return {
@@ -98,10 +101,15 @@ def readiness_view(parts: Parts) -> ReadinessView:
 
 
 def readiness_check_view(check: Check) -> ReadinessCheckView:
+    """Return a check as JSON, with the page that explains it and whether its feature is in use."""
     return {**check_view(check), "href": check.href or PAGES.get(check.name, ""), "used": check.is_used}
 
 
 def network(parts: Parts) -> Check:
+    """Check the PXE interface if the network is confirmed.
+
+    Else say that this is missing or not applied yet.
+    """
     if parts.config.network_confirmed:
         return interface(parts)
     if parts.admin.settings.wanted.network_confirmed:
@@ -110,6 +118,7 @@ def network(parts: Parts) -> Check:
 
 
 def interface(parts: Parts) -> Check:
+    """Check that the PXE interface is up with an address in its subnet, and that PXE boot is being served."""
     if not parts.config.pxe.enabled:
         return not_used("Network", "pxe.enabled is false.")
     name, subnet = parts.config.pxe.lan
@@ -124,7 +133,7 @@ def interface(parts: Parts) -> Check:
 
 
 def ports(parts: Parts) -> Check:
-    """The daemon runs only while all of them are open."""
+    """Return an OK check that lists provd's ports. The daemon runs only while all of them are open."""
     server = parts.config.server
     served = [f"HTTP on {server.listen}", f"images on {server.image_listen}"]
     if parts.config.https.listen:
@@ -135,6 +144,7 @@ def ports(parts: Parts) -> Check:
 
 
 def loaders(parts: Parts) -> Check:
+    """Check the iPXE boot loaders: blocked if one is missing, a warning if other builds replace bad ones."""
     known = parts.baremetal.boot.loaders
     if not parts.config.pxe.enabled:
         return not_used("iPXE", "pxe.enabled is false.")
@@ -147,7 +157,10 @@ def loaders(parts: Parts) -> Check:
 
 
 def secure_boot(parts: Parts) -> Check:
-    """Never a warning: many machines have it disabled."""
+    """Return an OK check that says whether hosts can PXE boot with Secure Boot enabled.
+
+    It is never a warning, because many machines have it disabled.
+    """
     if not parts.config.pxe.enabled:
         return not_used("Secure Boot", "pxe.enabled is false.")
     if parts.baremetal.boot.has_shim:
@@ -165,27 +178,34 @@ def secure_boot(parts: Parts) -> Check:
 
 
 def image(parts: Parts) -> Check:
+    """Check that the product of every server type has an intact default installer image.
+
+    No image is needed if hosts download the installer from `proxmox.installer_url`.
+    """
     if elsewhere := parts.config.proxmox.installer_url:
         return ok("Image", f"Hosts download the installer from {elsewhere}.")
-    products = {one.product for one in parts.server_types.current.values()} or {Product.PVE}
-    defaults = {one.product: one for one in parts.store.read(images.everything) if one.is_default}
-    if missing := ", ".join(sorted(one.label for one in products - defaults.keys())):
+    products = {kind.product for kind in parts.server_types.current.values()} or {Product.PVE}
+    defaults = {image.product: image for image in parts.store.read(images.everything) if image.is_default}
+    if missing := ", ".join(sorted(product.label for product in products - defaults.keys())):
         return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
     files = parts.baremetal.image_jobs.library.files
     if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
         return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
-    return ok("Image", f"Rebuilds install {', '.join(sorted(one.name for one in defaults.values()))}.")
+    return ok("Image", f"Rebuilds install {', '.join(sorted(image.name for image in defaults.values()))}.")
 
 
 def sealing_key(parts: Parts) -> Check:
+    """Check that no stored secret or configuration backup was encrypted with another sealing key."""
     return parts.store.read_cached(parts.admin.sealed_values.check)
 
 
 def damaged_config_backups(parts: Parts) -> Check | None:
+    """Return a warning that names the damaged configuration backups, or None if none is known."""
     return parts.store.read_cached(parts.admin.sealed_values.check_damage)
 
 
 def server_types(parts: Parts) -> Check:
+    """Check that the file of server types has no error, and that at least one type is defined."""
     path = parts.config.paths.server_types
     if parts.server_types.problem:
         return blocked("Server types", f"{path} has an error.", advice="See the top of this page.")
@@ -197,6 +217,10 @@ def server_types(parts: Parts) -> Check:
 
 
 def cluster(parts: Parts) -> Check:
+    """Report the worst finding of the last cluster check, or else the cluster's size and quorum.
+
+    It contacts no node. The result is unknown if provd has credentials but has not checked the cluster yet.
+    """
     node = parts.proxmox.access.section.existing_node
     if node is None:
         return not_used("Cluster", "proxmox.existing_node is not set.")
@@ -213,19 +237,21 @@ def cluster(parts: Parts) -> Check:
 
 
 def inventory(parts: Parts) -> Check:
+    """Check the external inventory: blocked if sending a host that is still queued for it has failed."""
     url = parts.config.infrastructure.base_url
     if not url:
         return not_used("Inventory", "infrastructure.base_url is not set.")
-    troubles = [one for one in parts.store.read(inventory_outbox.everything) if one.last_error]
+    troubles = [entry for entry in parts.store.read(inventory_outbox.everything) if entry.last_error]
     if troubles:
         return blocked("Inventory", f"{url}: {troubles[0].last_error}", advice="provd retries.")
     return ok("Inventory", f"provd registers ready hosts at {url}.")
 
 
 def notifications(parts: Parts) -> Check:
+    """Check the notification targets: a warning if the delivery to one of them fails."""
     if not parts.monitoring.notifier.targets:
         return not_used("Notifications", "notify is not set.")
-    failing = [one for one in parts.monitoring.notifier.progress().values() if one.error]
+    failing = [delivery for delivery in parts.monitoring.notifier.progress().values() if delivery.error]
     if failing:
         sentence = f"{failing[0].target} cannot be notified: {failing[0].error}."
         return warning("Notifications", sentence, advice="provd retries. Send a test on the page Doctor.")
@@ -233,16 +259,17 @@ def notifications(parts: Parts) -> Check:
 
 
 def credentials(parts: Parts) -> Check:
+    """Return an OK check that lists provd's credentials for the cluster: root password, token, SSH key."""
     if not parts.proxmox.access.exists:
         return not_used("Credentials", "there is no cluster.")
     known = [
         name
-        for name, there in (
+        for name, is_set in (
             ("the root password", parts.proxmox.passwords.configured is not None),
             ("an API token", parts.proxmox.access.credentials.token is not None),
             ("an SSH key", parts.proxmox.access.credentials.key is not None),
         )
-        if there
+        if is_set
     ]
     if not known:
         return ok(
@@ -254,18 +281,21 @@ def credentials(parts: Parts) -> Check:
 
 
 def root_password(parts: Parts) -> Check:
+    """Check that a root password for new hosts is set."""
     return review.root_password(parts.config.credentials.root_password_hash is not None)
 
 
 def example_values(parts: Parts) -> Check:
+    """Warn about values in the YAML files that provd ignores because they are still those of the example."""
     return review.example_values(parts.config, parts.server_types)
 
 
 def machines(parts: Parts) -> Check:
+    """Check that at least one host is registered. Otherwise warn, and say how many are discovered."""
     if known := parts.store.read(hosts.hostnames):
         return ok("Machines", f"{len(known)} registered.")
-    if heard := [seen for seen in parts.store.read(hosts.sightings) if not seen.ignored]:
-        return warning("Machines", f"{len(heard)} discovered, none registered.", advice="Register one.")
+    if discovered := [seen for seen in parts.store.read(hosts.sightings) if not seen.ignored]:
+        return warning("Machines", f"{len(discovered)} discovered, none registered.", advice="Register one.")
     if parts.config.pxe.unknown is Unknown.IGNORE:
         sentence = "None registered, and none discovered because of pxe.unknown: ignore."
         return warning("Machines", sentence, advice="Register one by its MAC address.")
@@ -277,6 +307,7 @@ def machines(parts: Parts) -> Check:
 
 
 def database(parts: Parts) -> Check:
+    """Check that the database accepts changes, and that its file was not replaced or deleted meanwhile."""
     if trouble := parts.store.trouble:
         return blocked("Database", f"Changes cannot be saved: {trouble}.", advice="provd keeps trying.")
     if parts.store.was_replaced:
@@ -289,12 +320,17 @@ def database(parts: Parts) -> Check:
 
 
 def disk(parts: Parts) -> Check:
-    [found] = check_disk([parts.config.paths.state_dir], ())
-    return evolve(found, name="Disk") if found.result is Result.BLOCKED else ok("Disk", found.message)
+    """Check the free space for provd's state directory. The result is blocked or OK, never a warning."""
+    [check] = check_disk([parts.config.paths.state_dir], ())
+    return evolve(check, name="Disk") if check.result is Result.BLOCKED else ok("Disk", check.message)
 
 
 def clock(parts: Parts) -> Check:
-    """Many small machines have no clock that runs without power."""
+    """Check provd's clock: blocked if the activity log has entries from the future.
+
+    Otherwise, or if the clock was compared with the cluster's, the last background check applies. Many small
+    machines have no clock that runs without power.
+    """
     newest = parts.store.read(lambda db: activity.latest(db, 1))
     compared_at = parts.admin.background_checks.clock_compared_at
     # The cluster knows better than the history, which a clock that was ahead may have written.
@@ -309,10 +345,12 @@ def clock(parts: Parts) -> Check:
 
 
 def public_url(parts: Parts) -> Check:
+    """Return the result of the last background check of provd's public URL."""
     return evolve(parts.admin.background_checks.public_url, name="Public URL")
 
 
 def background_tasks(parts: Parts) -> Check | None:
+    """Return a warning that lists the background tasks that have failed in the last hour, or None."""
     failures = [
         f"{capitalized(what)} failed {duration(max(0, (now() - at).total_seconds()))} ago: {reason}."
         for what, (at, reason) in parts.fleet.failed_tasks.items()
@@ -325,16 +363,22 @@ def background_tasks(parts: Parts) -> Check | None:
 
 
 def vital_jobs(parts: Parts) -> Check | None:
-    """It does not use the concerns, because their failure can be the cause."""
+    """Return a blocked check for the first vital background job that is overdue, or None.
+
+    It does not use the alerts, because a failure of the alerting can be the cause.
+    """
     background_jobs = parts.fleet.background_jobs
-    for job in (one.job for one in background_jobs.scheduled_jobs.values() if one.job.is_vital):
-        for one in background_jobs.statuses_of(job):
-            if one.verdict is Verdict.OVERDUE:
-                return vital_check(one)
+    for job in (
+        scheduled.job for scheduled in background_jobs.scheduled_jobs.values() if scheduled.job.is_vital
+    ):
+        for status in background_jobs.statuses_of(job):
+            if status.verdict is Verdict.OVERDUE:
+                return vital_check(status)
     return None
 
 
 def stored_settings(parts: Parts) -> Check | None:
+    """Return a warning that lists the stored settings that provd ignores as invalid, or None."""
     if not (invalid := parts.admin.settings.invalid):
         return None
     return warning(
@@ -345,7 +389,10 @@ def stored_settings(parts: Parts) -> Check | None:
 
 
 def authority(parts: Parts) -> Check | None:
-    """A provd that is locked out or outdated starts no operation."""
+    """Return the check of provd's own backups if this provd is locked out or outdated, else None.
+
+    Such a provd starts no operation.
+    """
     return parts.admin.self_backup.check() if parts.fleet.authority.refusal else None
 
 
@@ -358,7 +405,7 @@ HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
     background_tasks,
     vital_jobs,
 )
-"""These are OK in a new installation."""
+"""The checks of whether provd itself works. They are OK in a new installation."""
 
 CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
     *(network if check is interface else check for check in HEALTH),
@@ -379,3 +426,4 @@ CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
     damaged_config_backups,
     machines,
 )
+"""All readiness checks, which include the health checks."""

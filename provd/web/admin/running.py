@@ -16,9 +16,14 @@ from provd.web.http.tls import https_context
 
 
 def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
-    """What the settings wait for, such as `the end of rebuild 7 of pve3`. Empty: nothing."""
-    if with_paused and (renewal := parts.store.read(rollouts.latest)) is not None and renewal.active:
-        return f"the end of the {renewal.kind} of the cluster's nodes"
+    """Return what changed settings have to wait for, such as `the end of rebuild 7 of pve3`. Empty if
+    nothing.
+
+    That is a rollout, an operation, an image job, a change of the cluster access, a download, or the
+    correction of a file. Without `with_paused`, rollouts and paused operations do not count.
+    """
+    if with_paused and (rollout := parts.store.read(rollouts.latest)) is not None and rollout.active:
+        return f"the end of the {rollout.kind} of the cluster's nodes"
     for operation in parts.store.read(operations.active):
         if with_paused or not operation.paused:
             return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
@@ -36,7 +41,10 @@ def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
 
 
 def read_files(config: Config, environ: Mapping[str, str]) -> ServerTypes:
-    """Read all files that the configuration names, as a start does. Raises `ConfigError`."""
+    """Read all files that the configuration names, as a start does, and return the server types.
+
+    Raises `ConfigError` if one is unreadable or invalid.
+    """
     credentials = credentials_dir(environ)
     read_cluster_credentials(config.credentials, credentials)
     read_credential(config.credentials.infrastructure_token_file, "infrastructure-token", credentials)

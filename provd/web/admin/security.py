@@ -17,6 +17,7 @@ from provd.web.rendering import Pages
 
 
 def blueprint(config: Config, pages: Pages) -> Blueprint:
+    """Return the route of the page `/security`, which lists what this configuration protects and exposes."""
     routes = Blueprint("security", __name__)
 
     @routes.get("/security")
@@ -32,13 +33,14 @@ def blueprint(config: Config, pages: Pages) -> Blueprint:
 
 
 def split(config: Config) -> tuple[list[Check], list[Check]]:
-    """What is protected, and what is not."""
+    """Return the security checks in two lists: those that are OK, and the others."""
     checks = list(security_checks(config))
     protected = [check for check in checks if check.result is Result.OK]
     return protected, [check for check in checks if check.result is not Result.OK]
 
 
 def security_checks(config: Config) -> Iterator[Check]:
+    """Yield a check for each topic of the security page: OK if it is protected, else a warning."""
     yield sign_in(config)
     yield ok(
         "Passwords",
@@ -81,7 +83,7 @@ def security_checks(config: Config) -> Iterator[Check]:
 
 
 def closing_steps(config: Config) -> Mapping[str, str]:
-    """How to keep others out of the hosts' network."""
+    """Return the instructions for keeping others out of the hosts' network, by heading."""
     dashboard = urlsplit(config.dashboard_url)
     port = dashboard.port or (443 if dashboard.scheme == "https" else 80)
     return {
@@ -97,6 +99,7 @@ def closing_steps(config: Config) -> Mapping[str, str]:
 
 
 def sign_in(config: Config) -> Check:
+    """Check that provd requires a sign-in, and warn if `server.auth` is off."""
     if config.server.auth:
         return ok("Sign-in", "People need a signed-in browser, and programs a token.")
     sentence = "Sign-in is off: anyone who can reach provd can erase every host."
@@ -104,6 +107,7 @@ def sign_in(config: Config) -> Check:
 
 
 def dashboard(config: Config) -> Check:
+    """Check that the dashboard and the API use HTTPS, and warn if they can use plain HTTP."""
     if config.https.url:
         return ok("Dashboard and API", "Browsers and programs use HTTPS.")
     sentence = "Browsers and programs may use HTTP. Others on their network can read sessions and tokens."
@@ -116,6 +120,7 @@ def dashboard(config: Config) -> Check:
 
 
 def answer_files(config: Config) -> Check:
+    """Check that the installer gets its answer file over HTTPS with a pinned certificate, and else warn."""
     server = answer_server(config)
     if server.fingerprint:
         return ok(
@@ -139,6 +144,7 @@ def answer_files(config: Config) -> Check:
 
 
 def new_machines(config: Config) -> Check:
+    """Check that a new machine must be confirmed before it joins the cluster; warn if its MAC is enough."""
     if config.identity is NewMachines.CONFIRM:
         return ok(
             "New machines",

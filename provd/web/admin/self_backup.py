@@ -1,4 +1,4 @@
-"""The API for copies of provd, the recovery key, and the takeover from a copy."""
+"""The API for backups of provd, the recovery key, and restoring provd from such a backup."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
@@ -100,13 +100,14 @@ class RestoredView(TypedDict):
 
 
 class Download(Copy):
-    """It counts when its last byte is sent."""
+    """A response body that streams a backup of provd, and calls `sent` after its last byte."""
 
     def __init__(self, path: Path, sent: Callable[[], Awaitable[None]]) -> None:
         super().__init__(path)
         self._sent = sent
 
     async def __anext__(self) -> bytes:
+        """Return the file's next chunk. At its end, call `sent` to record the download, and stop."""
         with suppress(StopAsyncIteration):
             return await super().__anext__()
         await self._sent()
@@ -114,6 +115,7 @@ class Download(Copy):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the routes below `/api/recovery` that set up, make, download and restore backups of provd."""
     routes = Blueprint("recovery", __name__)
     recovery, copies = parts.admin.self_backup, parts.admin.self_backup.copies
 
@@ -226,6 +228,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 def recovery_view(parts: Parts) -> RecoveryView:
+    """Return the state of provd's own backups as JSON: where they are, other provds, and the last restore."""
     copies, check = parts.admin.self_backup.copies, parts.admin.self_backup.check()
     state = copies.state
     return {
@@ -235,13 +238,13 @@ def recovery_view(parts: Parts) -> RecoveryView:
         "directory": state.directory,
         "places": [
             {
-                "name": one.name,
-                "kind": one.kind,
-                "taken_at": timestamp(one.taken_at) if one.taken_at else None,
-                "is_elsewhere": one.is_elsewhere,
-                "problem": one.problem,
+                "name": place.name,
+                "kind": place.kind,
+                "taken_at": timestamp(place.taken_at) if place.taken_at else None,
+                "is_elsewhere": place.is_elsewhere,
+                "problem": place.problem,
             }
-            for one in copies.places
+            for place in copies.places
         ],
         "outdated": state.is_outdated,
         "newer_copies": newer_places(state),
@@ -255,10 +258,15 @@ def recovery_view(parts: Parts) -> RecoveryView:
 
 
 def left_view(problems: Mapping[str, str]) -> NotRemovedView:
+    """Return the JSON that says on which nodes backups of provd may remain, from the error of each node."""
     return {"left": [f"Copies may remain in {DIRECTORY} on {node}: {why}" for node, why in problems.items()]}
 
 
 def is_other_machine(address: str | None) -> bool:
+    """Whether the client at this IP address is another machine than provd's.
+
+    False without a valid address.
+    """
     try:
         client = ip_address(address or "")
     except ValueError:  # The Unix socket has no address.

@@ -52,6 +52,7 @@ class StatusView(TypedDict):
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the routes `/api/status` and `/healthz`, which report the state of provd itself."""
     routes = Blueprint("status", __name__)
 
     @routes.get("/api/status")
@@ -64,38 +65,49 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_health() -> HealthView | Unavailable[HealthView]:
         """Report whether provd can do its work, for monitoring."""
-        found = most_urgent_first([*problems(parts, HEALTH), *_overdue(parts)])
+        checks = most_urgent_first([*problems(parts, HEALTH), *_overdue_job_checks(parts)])
         view = HealthView(
-            status=found[0].result if found else Result.OK,
-            problems=list(dict.fromkeys(check.name for check in found)),
+            status=checks[0].result if checks else Result.OK,
+            problems=list(dict.fromkeys(check.name for check in checks)),
         )
         return Unavailable(view) if view["status"] is Result.BLOCKED else view
 
     return routes
 
 
-def _overdue(parts: Parts) -> list[Check]:
-    """The concerns about duties. Anyone can ask, so they are only collected if there can be one."""
+def _overdue_job_checks(parts: Parts) -> list[Check]:
+    """Return the alerts about overdue background jobs, as checks.
+
+    Anyone can request `/healthz`, so the alerts are only collected if a job is overdue.
+    """
     names = {
-        one.job.name for one in parts.fleet.background_jobs.standings() if one.verdict is Verdict.OVERDUE
+        status.job.name
+        for status in parts.fleet.background_jobs.standings()
+        if status.verdict is Verdict.OVERDUE
     }
-    return [as_check(one) for one in alerts_of(parts) if one.name in names] if names else []
+    return [as_check(alert) for alert in alerts_of(parts) if alert.name in names] if names else []
 
 
 def problems(parts: Parts, checks: Sequence[Callable[[Parts], Check | None]] = CHECKS) -> Sequence[Check]:
-    """All checks that are not OK, most urgent first. Cheap enough to call every few seconds."""
+    """Run the checks, and return those that are not OK, most urgent first.
+
+    This is cheap enough to call every few seconds.
+    """
     return most_urgent_first(
         check for run in checks if (check := run(parts)) and check.result is not Result.OK
     )
 
 
 async def watch_health(parts: Parts) -> None:
-    """Repair what provd can repair, and show the rest in `systemctl status provd`."""
+    """Every ten seconds, write a deleted database file again, and report provd's health to systemd.
+
+    `systemctl status provd` shows the problems that remain.
+    """
     shown = ""
     while True:
         await parts.store.undelete()
-        found = " ".join(f"{check.name}: {check.message}" for check in problems(parts, HEALTH))
-        line = f"{found or 'Healthy.'} Dashboard: {parts.config.dashboard_url}"
+        summary = " ".join(f"{check.name}: {check.message}" for check in problems(parts, HEALTH))
+        line = f"{summary or 'Healthy.'} Dashboard: {parts.config.dashboard_url}"
         if line != shown:
             systemd.notify(STATUS=line)
         shown = line
@@ -103,21 +115,22 @@ async def watch_health(parts: Parts) -> None:
 
 
 def status_view(parts: Parts) -> StatusView:
-    concerns = alerts_of(parts)
-    shown = [one.check for one in concerns]
+    """Return provd's status as JSON: version, problems and alerts, host counts, running work and forecast."""
+    alerts = alerts_of(parts)
+    shown = [alert.check for alert in alerts]
     postponed = postponed_checks(parts)
     own = [check for check in problems(parts) if check.name not in postponed]
-    found = most_urgent_first([*map(as_check, concerns), *(one for one in own if one not in shown)])
-    renewal = rollout_view(parts)
+    checks = most_urgent_first([*map(as_check, alerts), *(check for check in own if check not in shown)])
+    rollout = rollout_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
         "version": __version__,
         "uptime_seconds": int(time.monotonic() - parts.started),
-        "result": found[0].result if found else Result.OK,
-        "problems": [check_view(check) for check in found],
+        "result": checks[0].result if checks else Result.OK,
+        "problems": [check_view(check) for check in checks],
         "hosts": {state: states[state] for state in State},
-        "operations": [operation_view(one) for one in parts.store.read_cached(operations.active)],
-        "renewal": renewal if renewal is not None and renewal["ended_at"] is None else None,
-        "health": cluster_health_view(parts, concerns),
+        "operations": [operation_view(operation) for operation in parts.store.read_cached(operations.active)],
+        "renewal": rollout if rollout is not None and rollout["ended_at"] is None else None,
+        "health": cluster_health_view(parts, alerts),
         "forecast": summary_view(parts.recovery.forecasts.current()),
     }

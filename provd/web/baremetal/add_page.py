@@ -14,9 +14,11 @@ from provd.web.json_views import server_type_view, sighting_view
 from provd.web.rendering import Pages
 
 PREPARATION = (FirstStep.NETWORK, FirstStep.CLUSTER, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE)
+"""The setup steps that come before a machine is booted."""
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the page `/add`, with the setup guide and the discovered machines."""
     routes = Blueprint("add_page", __name__)
 
     @routes.get("/add")
@@ -24,36 +26,38 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("add/add.html")
         guide = guide_context(parts, creates=request.args.get("cluster") == "new")
         # A row stays in its place when its machine boots again.
-        seen = sorted(parts.store.read_cached(hosts.sightings), key=lambda one: (one.first_seen, one.mac))
-        heard = [sighting_view(one) for one in seen if not one.ignored]
+        seen = sorted(
+            parts.store.read_cached(hosts.sightings), key=lambda sighting: (sighting.first_seen, sighting.mac)
+        )
+        discovered = [sighting_view(sighting) for sighting in seen if not sighting.ignored]
         postponed, guided = postponed_checks(parts), guided_checks(parts)
-        checks = [one for one in readiness_view(parts)["checks"] if one["name"] not in postponed]
-        faults = [one for one in checks if one["result"] != Result.OK and one["name"] not in guided]
-        blockers = [one for one in faults if one["result"] == Result.BLOCKED]
-        found, prepares = causes(parts), guide["next"] in PREPARATION
-        deaf = next((one.title for one in found if one.is_certain), "")
-        if heard:
-            lead = f"provd has discovered {counted(len(heard), 'machine')}"
+        checks = [check for check in readiness_view(parts)["checks"] if check["name"] not in postponed]
+        faults = [check for check in checks if check["result"] != Result.OK and check["name"] not in guided]
+        blockers = [check for check in faults if check["result"] == Result.BLOCKED]
+        reasons, prepares = causes(parts), guide["next"] in PREPARATION
+        certain_cause = next((cause.title for cause in reasons if cause.is_certain), "")
+        if discovered:
+            lead = f"provd has discovered {counted(len(discovered), 'machine')}"
         elif prepares or blockers or guide["is_postponed"]:
             lead = "provd is not ready to install a machine yet"
         else:
-            lead = deaf or "Boot the new machine from the network, and it appears here"
+            lead = certain_cause or "Boot the new machine from the network, and it appears here"
         return page.draw(
             lead=lead,
             guide=guide,
             preparation=PREPARATION,
             prepares=prepares,
-            waits=not (heard or prepares or deaf),
-            heard=heard,
-            ignored=[sighting_view(one) for one in seen if one.ignored],
+            waits=not (discovered or prepares or certain_cause),
+            heard=discovered,
+            ignored=[sighting_view(sighting) for sighting in seen if sighting.ignored],
             checks=checks,
             faults=faults,
             blockers=blockers,
-            causes=found,
-            deaf=deaf,
+            causes=reasons,
+            deaf=certain_cause,
             doctor=parts.admin.doctor,
             subnet=parts.config.pxe.subnet,
-            types=[server_type_view(one) for one in parts.server_types.current.values()],
+            types=[server_type_view(kind) for kind in parts.server_types.current.values()],
             products=tuple(Product),
         )
 

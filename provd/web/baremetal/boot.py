@@ -21,6 +21,7 @@ from provd.web.http.request_bodies import received
 def blueprint(
     boot_scripts: BootScripts, installer_requests: InstallerRequests, live_reports: LiveReports
 ) -> Blueprint:
+    """Return the routes from which machines get their scripts and answer file, and to which they report."""
     machines = Blueprint("machines", __name__)
 
     @machines.get("/ipxe/<mac>")
@@ -66,17 +67,21 @@ def blueprint(
 
 
 def _label() -> str:
-    """The serial number or UUID that iPXE added to the URL."""
+    """Return the machine's serial number, or else its UUID, as iPXE added it to the URL. Empty if none."""
     return best_label(*(one_line(request.args.get(name, ""), LONGEST_SERIAL) for name in ("serial", "uuid")))
 
 
 def _token() -> Secret:
-    """From the header for provd's own script, else from the URL in the answer file."""
+    """Return the machine's token: from the Bearer header of provd's own script, else from the query.
+
+    The URLs in the answer file have it in the query.
+    """
     scheme, _, token = request.headers.get("Authorization", "").partition(" ")
     return Secret(token.strip() if scheme.lower() == "bearer" else request.args.get("token", ""))
 
 
 def _address() -> str:
+    """Return the client's IP address, or "an unknown address"."""
     try:
         return str(ip_address(request.remote_addr or ""))
     except ValueError:
@@ -84,4 +89,5 @@ def _address() -> str:
 
 
 def _text(body: str | bytes, content_type: str) -> Response:
+    """Return a response with this body and content type, declared as UTF-8."""
     return Response(body, content_type=f"{content_type}; charset=utf-8")

@@ -22,8 +22,10 @@ LONGEST_WORD = 60
 
 
 class Greeter(Protocol):
+    """Handles the request with which an unregistered machine asks, in its iPXE menu, to be listed."""
+
     def hello(self, mac_text: str, address: str, about: str) -> str:
-        """The iPXE script after a menu request to list the machine. Raises `MachineRefused`."""
+        """Return the iPXE script for a machine that has asked to be listed. Raises `MachineRefused`."""
 
 
 def blueprint(
@@ -34,7 +36,11 @@ def blueprint(
     mac_of: Callable[[IPv4Address], Mac | None],
     heard: Callable[[Contact], None],
 ) -> Blueprint:
-    """`base_url` returns this server's URL for machines. `mac_of` and `heard` must not block."""
+    """Return the routes that serve boot files over HTTP, and the one that lists an unregistered machine.
+
+    `base_url` returns this server's URL for machines. `heard` is told about each complete download. `mac_of`
+    and `heard` must not block.
+    """
     machines = Blueprint("boot_files", __name__)
 
     # UEFI HTTP boot sends a HEAD request first to learn the length. shim adds a slash to its own directory.
@@ -55,6 +61,7 @@ def blueprint(
         return await boot_file(GRUB_CONFIG)
 
     def report_download(name: str, file: BootFile, peer: str | None) -> None:
+        """Record that the machine at `peer` has downloaded a boot file, if its MAC address is known."""
         try:
             address = ip_address(peer or "")
         except ValueError:
@@ -73,14 +80,17 @@ def blueprint(
 
 
 async def in_chunks(content: bytes, then: Callable[[], None]) -> AsyncIterator[bytes]:
-    """`then` is called after the last chunk was sent, so not for interrupted downloads."""
+    """Yield `content` in chunks, and call `then` after the last one, so not for an interrupted download."""
     for start in range(0, len(content), CHUNK):
         yield content[start : start + CHUNK]
     then()
 
 
 def describe_machine() -> str:
-    """The description of the machine from the query of the menu request, on one line. Untrusted text."""
+    """Return the manufacturer, product, serial number and UUID in the request's query, on one line.
+
+    The machine's iPXE menu sends them, so the text is untrusted.
+    """
     sent = {
         key: one_line(" ".join(request.args.get(key, "").split()), LONGEST_WORD)
         for key in ("manufacturer", "product", "serial", "uuid")

@@ -1,4 +1,4 @@
-"""Booting a program from the library once."""
+"""The API that lets a host boot a tool from the library once, at its next PXE boot."""
 
 from typing import Annotated, TypedDict
 
@@ -47,6 +47,7 @@ class BootOnceResult(BootOnceView):
 
 
 def blueprint(tool_starter: ToolStarter) -> Blueprint:
+    """Return the API routes that show, set and cancel the tool that a host boots at its next PXE boot."""
     routes = Blueprint("boot_once", __name__, url_prefix="/api")
 
     @routes.get("/hosts/<id:host_id>/boot-once")

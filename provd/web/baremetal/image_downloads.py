@@ -23,6 +23,7 @@ from provd.web.http.endpoints import Accepted, endpoint
 log = logging.getLogger("provd.images")
 
 CLUSTER_SECONDS = 15.0
+"""The time limit for asking the cluster about its release."""
 
 
 @frozen(kw_only=True)
@@ -44,6 +45,10 @@ class DownloadRequest:
     """Make it the default for its product. The first image of a product always is."""
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield the field and message of each conflict: a URL needs a checksum, and only a URL may have one.
+
+        A URL also excludes product, release and processor.
+        """
         if self.url is None:
             if self.sha256 is not None:
                 yield ("sha256",), "is only for a URL: the mirror publishes the checksums of its ISOs"
@@ -74,18 +79,22 @@ class MirrorView(TypedDict):
 
 
 def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Survey]]) -> Blueprint:
-    """`survey` raises `ClusterFailed`, also if there is no cluster."""
+    """Return the API routes that list the ISOs on the mirror, and that download one.
+
+    `survey` raises `ClusterFailed`, also if there is no cluster.
+    """
     downloads = Blueprint("image_downloads", __name__)
 
     def mirror_url() -> str:
+        """Return the URL of the configured ISO mirror, or else that of Proxmox."""
         return config.proxmox.iso_mirror or mirror.PROXMOX
 
     async def read_cluster() -> tuple[str | None, set[Processor]]:
-        """Its release and its processors."""
+        """Return the cluster's release and CPU architectures, or (None, set()) if it does not respond."""
         with trio.move_on_after(CLUSTER_SECONDS):
             try:
-                found = await survey()
-                return found.release, set(found.processors.values())
+                cluster = await survey()
+                return cluster.release, set(cluster.processors.values())
             except ClusterFailed as exc:
                 log.info("choosing the newest ISO, because no cluster reports its release: %s", exc)
         return None, set()
@@ -131,8 +140,8 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
             url, sha256 = body.url, body.sha256
         else:
             product, published = body.product or Product.PVE, await mirror.read_mirror(mirror_url())
-            is_open = product is Product.PVE and None in (body.release, body.processor)
-            cluster, processors = await read_cluster() if is_open else (None, set())
+            needs_cluster = product is Product.PVE and None in (body.release, body.processor)
+            cluster, processors = await read_cluster() if needs_cluster else (None, set())
             iso = mirror.choose(
                 published,
                 product,

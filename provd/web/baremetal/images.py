@@ -139,6 +139,7 @@ class UploadList(TypedDict):
 
 
 def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
+    """Return the routes of the images page, and of the API for images, tools, their jobs and uploads."""
     images = Blueprint("images", __name__)
     library, uploads = jobs.library, jobs.uploads
 
@@ -263,6 +264,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
 
     @images.errorhandler(WrongOffset)
     async def wrong_offset(error: WrongOffset) -> Response:
+        """Respond with 409 and the offset at which the upload has to continue."""
         return refusal(409, str(error), offset=error.offset)
 
     # --- the page ---
@@ -289,10 +291,12 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
 
 
 def all_images(jobs: ImageJobs) -> list[ImageView]:
+    """Return the imported installer images as JSON."""
     return [image_view(image) for image in jobs.library.everything()]
 
 
 def all_tools(tools: Tools) -> list[ToolView]:
+    """Return the tools that hosts can boot once, as JSON."""
     return [
         {"name": tool.name, "kind": tool.kind, "size": tool.size, "added_at": rfc3339(tool.added_at)}
         for tool in tools.everything()
@@ -300,10 +304,12 @@ def all_tools(tools: Tools) -> list[ToolView]:
 
 
 def all_uploads(jobs: ImageJobs) -> list[UploadView]:
+    """Return the unfinished uploads as JSON."""
     return [upload_view(upload) for upload in jobs.uploads.everything()]
 
 
 def image_view(image: Image) -> ImageView:
+    """Return an installer image as JSON, with the memory that a machine needs to boot it."""
     return {
         "id": image.id,
         "name": image.name,
@@ -320,8 +326,9 @@ def image_view(image: Image) -> ImageView:
 
 
 def job_view(job: Job) -> JobView:
+    """Return an image download, import or verification as JSON, with its progress."""
     running = job.state is JobState.RUNNING
-    left = job.progress.seconds_left
+    seconds_left = job.progress.seconds_left
     return {
         "id": job.id,
         "kind": job.kind,
@@ -336,7 +343,7 @@ def job_view(job: Job) -> JobView:
         "done": job.progress.done,
         "total": job.progress.total,
         "rate": round(job.progress.rate) if running else 0,
-        "seconds_left": round(left) if running and left is not None else None,
+        "seconds_left": round(seconds_left) if running and seconds_left is not None else None,
     }
 
 
@@ -356,4 +363,5 @@ def upload_view(upload: Upload) -> UploadView:
 
 
 def started(job: Job) -> Accepted[JobView]:
+    """Return the 202 result for an image job that has just started, with the job's URL as its location."""
     return Accepted(job_view(job), f"/api/images/jobs/{job.id}")

@@ -36,6 +36,7 @@ class PowerView(TypedDict):
 
 
 def blueprint(power: PowerControl) -> Blueprint:
+    """Return the API routes that read and switch a host's power, and accept its BMC's new certificate."""
     routes = Blueprint("power", __name__, url_prefix="/api")
 
     @routes.get("/hosts/<id:host_id>/power")
@@ -43,15 +44,15 @@ def blueprint(power: PowerControl) -> Blueprint:
     async def show_power(host_id: HostId) -> PowerView:
         """Ask the power drivers of a host for its state."""
         host = power.fleet.host(host_id)
-        found: list[PowerDriverView] = []
+        drivers: list[PowerDriverView] = []
         for driver in power.drivers(host):
             state, problem = PowerState.UNKNOWN, None
             try:
                 state = await power.state(host, driver)
             except PowerFailed as exc:
                 problem = str(exc)
-            found.append({"name": driver.name, "state": state, "problem": problem})
-        return {"drivers": found}
+            drivers.append({"name": driver.name, "state": state, "problem": problem})
+        return {"drivers": drivers}
 
     @routes.post("/hosts/<id:host_id>/power")
     @endpoint

@@ -1,4 +1,4 @@
-"""Why a machine that boots from the network may not be discovered, as far as provd can tell."""
+"""Why a machine that PXE boots may not be discovered, as far as provd can tell."""
 
 from collections.abc import Iterator, Sequence
 
@@ -17,38 +17,53 @@ MEANINGS = {
     "loaders": "The files that machines boot",
     "server.public_url": "The address at which machines reach provd",
 }
-"""The doctor's checks that bear on a network boot, with what each is about."""
+"""The doctor's checks that matter for a PXE boot, with what each is about."""
 
 
 @frozen
 class Cause:
+    """A possible reason why a machine is not discovered."""
+
     title: str
     message: str
     advice: str = ""
     href: str = ""
     is_certain: bool = False
-    """No machine can appear."""
+    """Whether it prevents the discovery of every machine."""
 
 
 def causes(parts: Parts) -> Sequence[Cause]:
-    """From the settings and the doctor's last report. It sends nothing."""
-    own = list(_of_settings(parts))
+    """Return the possible reasons why a machine that PXE boots is not discovered.
+
+    They come from the settings and the doctor's last report. Nothing is sent over the network.
+    """
+    own = list(_causes_in_settings(parts))
     checks = parts.admin.doctor.last.checks if parts.admin.doctor.last else ()
-    found = most_urgent_first(one for one in checks if one.name in MEANINGS and one.result is not Result.OK)
+    failed = most_urgent_first(
+        check for check in checks if check.name in MEANINGS and check.result is not Result.OK
+    )
     # The settings give the current state of the interface.
-    return own + [_of_check(one) for one in found if one.name != "interface" or _is_detail(parts, one)]
+    return own + [
+        _cause_of_check(check) for check in failed if check.name != "interface" or _is_detail(parts, check)
+    ]
 
 
 def _is_detail(parts: Parts, check: Check) -> bool:
+    """Whether the doctor's interface check adds to the settings: network confirmed, and check not blocked."""
     return parts.config.network_confirmed and check.result is not Result.BLOCKED
 
 
-def _of_check(check: Check) -> Cause:
+def _cause_of_check(check: Check) -> Cause:
+    """Convert a doctor's check that is not OK into a possible reason why a machine is not discovered."""
     verdict = "not checked" if check.result is Result.UNKNOWN else "needs a look"
     return Cause(f"{MEANINGS[check.name]}: {verdict}", check.message, check.advice)
 
 
-def _of_settings(parts: Parts) -> Iterator[Cause]:
+def _causes_in_settings(parts: Parts) -> Iterator[Cause]:
+    """Yield the reasons in provd's settings and network state why a machine may not be discovered.
+
+    provd can ignore unknown machines, not listen on the network, or have PXE boot turned off.
+    """
     if parts.config.pxe.unknown is Unknown.IGNORE:
         yield Cause(
             "provd is set to ignore unknown machines",

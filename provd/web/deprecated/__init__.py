@@ -1,4 +1,5 @@
-"""Deprecated: what provd 0.1 offered, translated to today's code for scripts and state of that release.
+"""The deprecated routes and JSON fields of provd 0.1, for scripts and state of that release.
 
-Add no features here. `deploy/docs/upgrading.md` names the replacements.
+Add no features here: the current API is in the other subpackages of `provd.web`, and the deprecated commands
+are in `provd.cli.deprecated`. `deploy/docs/upgrading.md` names the replacements.
 """

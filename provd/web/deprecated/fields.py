@@ -1,4 +1,4 @@
-"""Deprecated fields of JSON responses. Each function returns today's view with the old fields beside it."""
+"""Deprecated fields of JSON responses. Each function returns a view with the fields of provd 0.1 added."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -14,7 +14,10 @@ _MISSING_AT_FIRST = ("Image", "Machines")
 
 
 def preflight(view: View) -> View:
-    """A dry run, or the problem document of a blocked rebuild."""
+    """Add the fields of provd 0.1 to a dry run, or to the problem document of a blocked rebuild.
+
+    Each check gets `what` and `mend`, and a verdict gets `sentence` and `notice`.
+    """
     old: dict[str, object] = {}
     if "checks" in view:
         old["checks"] = [{**check, **_texts(check)} for check in view["checks"]]
@@ -24,15 +27,16 @@ def preflight(view: View) -> View:
 
 
 def findings(view: View) -> View:
-    """The report of the doctor or of the cluster."""
-    found = [
+    """Add `findings` to a report of the doctor or of the cluster: its checks in the form of provd 0.1."""
+    old = [
         {"check": check["name"], "result": _FINDINGS.get(check["result"], check["result"]), **_texts(check)}
         for check in view["checks"]
     ]
-    return {**view, "findings": found}
+    return {**view, "findings": old}
 
 
 def readiness(view: View) -> View:
+    """Add `sentence` and `items` to the readiness view: its message and checks in the form of provd 0.1."""
     items = [
         {"name": check["name"], "state": _readiness_state(check), "href": check["href"], **_texts(check)}
         for check in view["checks"]
@@ -41,14 +45,20 @@ def readiness(view: View) -> View:
 
 
 def lateness(view: View) -> View:
+    """Add `sentence`, provd 0.1's name for `message`, to each reason why a host is late."""
     return {**view, "reasons": [{**reason, "sentence": reason["message"]} for reason in view["reasons"]]}
 
 
 def _texts(check: View) -> View:
+    """Return a check's message and advice under their names in provd 0.1, `what` and `mend`."""
     return {"what": check["message"], "mend": check["advice"]}
 
 
 def _readiness_state(check: View) -> str:
+    """Return provd 0.1's state for a readiness check: `ok`, `off` (not used), `problem` or `todo`.
+
+    Only a blocked check is a problem, and not if every new installation has it (Image, Machines).
+    """
     if check["result"] == Result.OK:
         return "ok" if check["used"] else "off"
     return (

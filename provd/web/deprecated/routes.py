@@ -19,6 +19,7 @@ REBUILD = "/api/hosts/<id:host_id>/rebuild"
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the deprecated API routes, with a hook that adds provd 0.1's fields to other responses."""
     api = Blueprint("deprecated", __name__, url_prefix="/api")
     additions: Mapping[str, Callable[[fields.View], fields.View]] = {
         REBUILD: fields.preflight,
@@ -34,6 +35,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.after_app_request
     async def add_fields(response: Response) -> Response:
+        """Add provd 0.1's fields to a 200 JSON response, or a blocked rebuild, if its route had some."""
         rule = request.url_rule.rule if request.url_rule is not None else ""
         is_blocked = (rule, response.status_code) == (REBUILD, HTTPStatus.CONFLICT)
         if rule in additions and response.is_json and (response.status_code == HTTPStatus.OK or is_blocked):

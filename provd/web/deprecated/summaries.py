@@ -18,6 +18,7 @@ NO_LAN = "provd has no address on the hosts' LAN: Wake-on-LAN needs pxe.enabled:
 
 
 def host_standing(parts: Parts, host: Host) -> View:
+    """Return provd 0.1's JSON summary of a host: outlook, delays, blockers, disks, hardware, inventory."""
     read = parts.store.read
     plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
     facts = facts_of(parts, host, plan)
@@ -49,7 +50,8 @@ def host_standing(parts: Parts, host: Host) -> View:
 
 
 def operation_standing(parts: Parts, operation: Operation) -> View:
-    found = progress(parts, operation)
+    """Return provd 0.1's JSON summary of an operation: its steps, its failure, and undo or retry options."""
+    view = progress(parts, operation)
     _, first_line = parts.store.read(lambda db: activity.count_and_first_id(db, operation.id))
     steps = [
         {
@@ -57,14 +59,14 @@ def operation_standing(parts: Parts, operation: Operation) -> View:
             "name": step["title"],
             "line": step["line"] or (step["since"] and first_line) or None,
         }
-        for step in found["steps"]
+        for step in view["steps"]
     ]
-    if failure := found["failure"]:
+    if failure := view["failure"]:
         lines = [activity_view(line) for line in failure.lines]
         failure = {"cause": failure.cause, "evidence": lines, "advice": failure.advice}
     return {
         "operation": operation_view(operation),
         "steps": steps,
         "failure": failure,
-        **{name: found[name] for name in ("undo", "retry", "newer", "needs_password")},
+        **{name: view[name] for name in ("undo", "retry", "newer", "needs_password")},
     }

@@ -18,6 +18,7 @@ from provd.web.http.endpoints import Media, endpoint
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the route `/api/report`, which writes a fault report in a thread and sends it as a download."""
     api = Blueprint("report", __name__, url_prefix="/api")
     one_at_a_time = trio.CapacityLimiter(1)
 
@@ -44,11 +45,16 @@ def blueprint(parts: Parts) -> Blueprint:
 
 
 async def _sources(parts: Parts) -> Sources:
-    """The report is written in a thread, and the daemon's parts belong to the event loop."""
+    """Collect the sources of a fault report from the running daemon, with a recent doctor report.
+
+    The report is written in a thread, and the daemon's parts belong to the event loop, so the callbacks
+    switch back to it.
+    """
     doctor, last = await parts.admin.doctor.recent(), parts.monitoring.cluster_monitor.last
 
     def secrets(operation: Operation | None) -> list[Secret]:
-        return trio.from_thread.run_sync(lambda: list(_in_memory(parts, operation)))
+        """Fetch the secrets in the daemon's memory from the event loop. Call it from the report's thread."""
+        return trio.from_thread.run_sync(lambda: list(_secrets_in_memory(parts, operation)))
 
     daemon = Daemon(
         survey=last.survey if last is not None else None,
@@ -66,7 +72,8 @@ async def _sources(parts: Parts) -> Sources:
     )
 
 
-def _in_memory(parts: Parts, operation: Operation | None) -> Iterator[Secret]:
+def _secrets_in_memory(parts: Parts, operation: Operation | None) -> Iterator[Secret]:
+    """Yield the secrets in the daemon's memory: the operation's cluster password, and the cluster's token."""
     if operation is not None and (password := parts.proxmox.passwords.of(operation.id)) is not None:
         yield password
     if (token := parts.proxmox.access.credentials.token) is not None:

@@ -22,11 +22,13 @@ PRIVACY = (
 
 
 class Missing(ProvdError):
-    """Why a part of the report cannot be read."""
+    """A part of the report cannot be read. It is raised, or passed as a value in place of that part."""
 
 
 @frozen
 class Section:
+    """A titled part of the report."""
+
     title: str
     lines: Sequence[str]
     missing: str = ""
@@ -34,39 +36,47 @@ class Section:
 
 
 def section(title: str, lines: Callable[[], Iterable[str]]) -> Section:
-    """Keeps the lines up to a failure."""
-    found: list[str] = []
+    """Return a report section with what `lines` produces.
+
+    If that fails, the section keeps the lines up to the failure, and has the error as its `missing`.
+    """
+    collected: list[str] = []
     try:
-        found.extend(lines())
-    # A fence: reports are written when things are broken, and one part must not hide the others.
+        collected.extend(lines())
+    # Catch everything: reports are written when things are broken, and one part must not hide the others.
     except Exception as exc:
         log.debug("the part %s of a report failed", title, exc_info=True)
-        return Section(title, found, reason_of(exc))
-    return Section(title, found)
+        return Section(title, collected, reason_of(exc))
+    return Section(title, collected)
 
 
 def reason_of(error: Exception) -> str:
+    """Return an error's message, preceded by the name of its type unless it is one of provd's own errors."""
     return str(error) if isinstance(error, ProvdError) else f"{type(error).__name__}: {error}"
 
 
 def fields(values: Mapping[str, object]) -> list[str]:
-    """One line for each value that is not empty."""
+    """Return a line `name: value` for each value that is neither None nor an empty text."""
     return [f"{name}: {value}" for name, value in values.items() if value not in (None, "")]
 
 
 def render(summary: Sequence[str], sections: Sequence[Section], redaction: Redaction) -> str:
-    """The summary ends at the first empty line. `provd report` prints it."""
+    """Return the report's text without secrets: the summary, what is missing, a privacy note, the sections.
+
+    The summary ends at the first empty line. `provd report` prints it.
+    """
     titles: dict[str, list[str]] = {}
-    for one in sections:
-        if one.missing:
-            titles.setdefault(one.missing, []).append(one.title)
+    for part in sections:
+        if part.missing:
+            titles.setdefault(part.missing, []).append(part.title)
     lines = [*summary, *(f"Missing in {', '.join(names)}: {why}" for why, names in titles.items()), *PRIVACY]
-    for one in sections:
-        body = [*one.lines, f"Missing: {one.missing}"] if one.missing else one.lines or ["None."]
-        lines += ["", f"== {one.title} ==", *(f"  {line}" for line in body)]
+    for part in sections:
+        body = [*part.lines, f"Missing: {part.missing}"] if part.missing else part.lines or ["None."]
+        lines += ["", f"== {part.title} ==", *(f"  {line}" for line in body)]
     return "".join(_line(line, redaction) for line in lines)
 
 
 def _line(text: str, redaction: Redaction) -> str:
+    """Return `text` as one line of the report: without secrets and control characters, and cut to length."""
     # In this order, because a secret that is cut or escaped is not found any more.
     return f"{one_line(redaction.apply(text), LONGEST_LINE).rstrip()}\n"

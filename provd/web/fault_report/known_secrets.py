@@ -17,20 +17,25 @@ from provd.system.keys import Seal
 
 
 def configured(config: Config, credentials: Path | None) -> Iterator[Secret]:
-    """Those in the YAML files, in the files that they name, and in the directory of systemd's credentials."""
+    """Yield the secrets in the YAML files, in the files that they name, and in systemd's credentials.
+
+    Files that cannot be read are skipped.
+    """
     named, targets = config.credentials, config.notify.values()
     yield from filter(None, [named.root_password_hash, config.heartbeat.url])
-    yield from filter(None, [secret for one in targets for secret in (one.url, one.webhook, one.secret)])
+    yield from filter(
+        None, [secret for target in targets for secret in (target.url, target.webhook, target.secret)]
+    )
     files = [
         *(named.cluster_password_file, named.cluster_token_file, named.cluster_ssh_key_file),
         named.infrastructure_token_file,
-        *(file for one in targets for file in (one.url_file, one.secret_file)),
+        *(file for target in targets for file in (target.url_file, target.secret_file)),
     ]
     with suppress(OSError):
         files += credentials.iterdir() if credentials is not None else ()
     with suppress(ConfigError):
         types = open_server_types(config).from_file.values()
-        files += [getattr(driver, "password_file", None) for one in types for driver in one.power]
+        files += [getattr(driver, "password_file", None) for kind in types for driver in kind.power]
     for file in filter(None, files):
         with suppress(ConfigError):
             yield from filter(None, [read_credential(file, file.name, None, lines=True)])
@@ -39,7 +44,7 @@ def configured(config: Config, credentials: Path | None) -> Iterator[Secret]:
 
 
 def sealed(db: Db, seal: Seal) -> Iterator[Secret]:
-    """The sealing key, and the settings and power passwords that it opens."""
+    """Yield the sealing key, and the secrets in the stored settings and power passwords that it decrypts."""
     yield from (Secret(seal.master.hex()), Secret(b64encode(seal.master).decode()))
     for row in settings.everything(db):
         yield from map(Secret, secrets_in(row.key, open_setting(row, seal)))

@@ -31,7 +31,11 @@ def write_offline(
     checks: Callable[[Config], Sequence[Check]],
     user: Callable[[Path], AbstractContextManager[None]],
 ) -> str:
-    """`user` switches to the owner of a state directory, so that SQLite creates no file of root in it."""
+    """Return a fault report from the configuration file and the database, without the daemon.
+
+    `wanted` selects the operation, and `checks` runs the doctor. `user` switches to the owner of a state
+    directory, so that SQLite creates no file of root in it.
+    """
     config: Config | Missing
     database: Path | Missing
     try:
@@ -41,6 +45,7 @@ def write_offline(
         config, database = Missing(INVALID), _database_despite_errors(file, environ)
 
     def as_owner() -> AbstractContextManager[None]:
+        """Return a context that runs as the owner of the database's directory, if that is known."""
         return user(database.parent) if isinstance(database, Path) else nullcontext()
 
     if isinstance(config, Config):
@@ -60,9 +65,10 @@ def write_offline(
 
 
 def _with_settings(config: Config, environ: Mapping[str, str]) -> Config | Missing:
-    """With the stored settings, if the database can be read."""
+    """Return `config` with the stored settings if the database can be read; `Missing` if that is invalid."""
 
     def stored() -> list[settings.StoredSetting]:
+        """Read the stored settings from the database, which is opened read-only."""
         with open_read_only(config.paths.database) as db:
             return settings.everything(db)
 
@@ -74,7 +80,11 @@ def _with_settings(config: Config, environ: Mapping[str, str]) -> Config | Missi
 
 
 def _database_despite_errors(file: Path | None, environ: Mapping[str, str]) -> Path | Missing:
-    """Where the database of an invalid configuration is. That is a common reason why provd does not start."""
+    """Return the database's path from an invalid configuration, by reading only its `paths` section.
+
+    If that fails too, the default file gives the default path, and another file `Missing`. An invalid
+    configuration is a common reason why provd does not start.
+    """
     source = file or DEFAULT_CONFIG
     with suppress(ConfigError):
         document = Document(source)
@@ -86,5 +96,5 @@ def _database_despite_errors(file: Path | None, environ: Mapping[str, str]) -> P
 
 
 def _seal_beside(database: Path) -> Seal:
-    """Unlike the daemon, it never creates a key."""
+    """Return the seal with the key file next to the database. Unlike the daemon, it never creates a key."""
     return Seal(read_master_key(database.with_name(STATE_FILE_NAME), stat.S_IRWXO))

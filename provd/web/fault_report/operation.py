@@ -26,15 +26,19 @@ from provd.web.operations.log_download import as_text
 from provd.web.provisioning.boot_progress import TITLES, stations_of_attempt
 
 MOST_LINES = 5000
-"""Of the operation's log. A rebuild has about a hundred."""
+"""The maximum number of lines of the operation's log. A rebuild has about a hundred."""
 LOOK_BACK = 100
-"""Operations in which a name is searched."""
+"""The number of recent operations that are searched for a host's name."""
 LONGEST_NUMBER = 18
-"""Digits that SQLite accepts."""
+"""The number of digits that always fit into an integer of SQLite."""
 
 
 def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
-    """The operation, and why it is this one. `wanted` is a number or a host's name. Raises `NotFound`."""
+    """Return the operation that the report is about, or None, and the reason for that choice.
+
+    `wanted` is an operation's number, or a host's name for its newest operation. Without it, the newest
+    failed operation is chosen, or else the newest. Raises `NotFound`.
+    """
     if wanted is None:
         if (failed := operations.last_failed(db)) is not None:
             return failed, "the newest one that failed"
@@ -43,7 +47,9 @@ def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
     if wanted.isascii() and wanted.isdigit() and len(wanted) <= LONGEST_NUMBER:
         return operations.get(db, OperationId(int(wanted))), "as requested"
     # The host of a test installation is gone afterwards.
-    named = (one for one in operations.latest(db, LOOK_BACK) if one.hostname == wanted.lower())
+    named = (
+        operation for operation in operations.latest(db, LOOK_BACK) if operation.hostname == wanted.lower()
+    )
     if (newest := next(named, None)) is not None:
         return newest, "the newest one of this host"
     host = hosts.named(db, wanted.lower())
@@ -52,27 +58,28 @@ def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
 
 
 def host_of(db: Db, operation: Operation) -> Host:
-    """Raises `Missing` or `NotFound`."""
+    """Return the operation's host. Raises `Missing` if it was removed, or `NotFound`."""
     if operation.host_id is None:
         raise Missing(f"the host {operation.hostname} was removed")
     return hosts.get(db, operation.host_id)
 
 
 def mac_of(db: Db, operation: Operation) -> Mac:
-    """Raises like `host_of`."""
+    """Return the MAC address of the operation's host, or of its VM for a self-test. Raises like `host_of`."""
     if operation.kind is Kind.SELFTEST:
         return selftests.get(db, operation.id).test.vm.mac
     return host_of(db, operation).mac
 
 
 def outcome(db: Db, operation: Operation) -> Iterator[str]:
+    """Yield the report lines that sum up an operation: kind, host, image, times, outcome, cause, advice."""
     image_id = operations.image_of(db, operation.id)
     yield from fields(
         {
             "Number": operation.id,
             "Kind": operation.kind,
             "Host": operation.hostname,
-            "Image": next((one.name for one in images.everything(db) if one.id == image_id), None),
+            "Image": next((image.name for image in images.everything(db) if image.id == image_id), None),
             "Started": f"{rfc3339(operation.started_at)} by {operation.started_by}",
             "Finished": operation.finished_at and rfc3339(operation.finished_at),
             "Outcome": operation.outcome or "not finished",
@@ -85,6 +92,7 @@ def outcome(db: Db, operation: Operation) -> Iterator[str]:
 
 
 def step_lines(db: Db, operation: Operation) -> Iterator[str]:
+    """Yield a report line with the state of each step of the operation, and then of each profile step."""
     for row in steps.of(db, operation.id):
         state = row.outcome or ("running" if row.started else "not started")
         detail = "; ".join(filter(None, [row.detail, "undone" if row.undone and row.started else ""]))
@@ -94,7 +102,11 @@ def step_lines(db: Db, operation: Operation) -> Iterator[str]:
 
 
 def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -> Iterator[str]:
-    """From the log, so that it is the boot of this operation. `expected`: None if it is unknown."""
+    """Yield a report line for each boot step that the operation has seen or, after a failure, has missed.
+
+    The steps come from the log, so that it is the boot of this operation. `expected` is None if the expected
+    steps are unknown.
+    """
     attempt = last_attempt(db, operation.host_id) if operation.host_id is not None else None
     if attempt is None or attempt.operation.id != operation.id:
         attempt = Attempt(operation=operation, passed=passed(activity.milestones(db, operation.id, EVENTS)))
@@ -104,25 +116,30 @@ def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -
         and operation.outcome is Outcome.FAILED
         and bool(attempt.passed)
     )
-    for one in stations_of_attempt(attempt, None, expected or (), waits=True):
-        if one["at"] is not None:
-            times = f" ({one['times']} times)" if one["times"] > 1 else ""
-            yield _row(one["at"], "seen", one["title"] + times, one["message"])
+    for station in stations_of_attempt(attempt, None, expected or (), waits=True):
+        if station["at"] is not None:
+            times = f" ({station['times']} times)" if station["times"] > 1 else ""
+            yield _row(station["at"], "seen", station["title"] + times, station["message"])
         elif is_due and expected is not None:
-            yield _row(None, "not seen", one["title"], "")
+            yield _row(None, "not seen", station["title"], "")
 
 
 def contacts(heard: Sequence[TimedContact]) -> Iterator[str]:
-    for one in heard:
-        yield _row(rfc3339(one.at), one.contact.address, TITLES[one.contact.hop], one.contact.message)
+    """Yield a report line for each boot request of a machine: time, address, boot step and message."""
+    for timed in heard:
+        yield _row(rfc3339(timed.at), timed.contact.address, TITLES[timed.contact.hop], timed.contact.message)
 
 
 def machine(db: Db, operation: Operation) -> Iterator[str]:
-    """What this operation, the host's last inspection and its last installation have found."""
+    """Yield the report lines about the machine's hardware, such as its disks, NICs, memory and identity.
+
+    They have what this operation, the host's last inspection and its last installation have found. For a
+    self-test they describe the VM.
+    """
     if (selection := disk_selections.find(db, operation.id)) is not None:
         seen = selection.seen.disks if selection.seen is not None else selection.installer_disks or ()
-        yield from (f"Disk seen in this operation: {one.detailed}" for one in seen)
-        yield from (f"Disk selected for the system: {one.described}" for one in selection.chosen)
+        yield from (f"Disk seen in this operation: {disk.detailed}" for disk in seen)
+        yield from (f"Disk selected for the system: {disk.described}" for disk in selection.chosen)
     if operation.kind is Kind.SELFTEST:
         record = selftests.get(db, operation.id)
         model, place = record.test.model, record.test.place
@@ -140,10 +157,10 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
     number = inspections.latest(db, host.id)
     inspection = inspections.get(db, number) if number is not None else None
     if inspection is not None and inspection.machine is not None:
-        found = inspection.machine
+        inspected = inspection.machine
         yield f"Inspection {number}:"
-        yield from _indented(fields({"Product": found.product, "Memory": _memory(inspection.memory_mib)}))
-        yield from _parts(found.links, found.disks)
+        yield from _indented(fields({"Product": inspected.product, "Memory": _memory(inspection.memory_mib)}))
+        yield from _device_lines(inspected.links, inspected.disks)
     if (reported := hardware.get(db, host.id)) is not None:
         last = reported.hardware
         values = {
@@ -156,10 +173,11 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
         }
         yield f"Last report of the machine, at {rfc3339(reported.at)}:"
         yield from _indented(fields(values))
-        yield from _parts(last.links, last.disks or ())
+        yield from _device_lines(last.links, last.disks or ())
 
 
 def log(db: Db, operation: Operation) -> Iterator[str]:
+    """Yield the last `MOST_LINES` lines of the operation's log, oldest first, and a note if it has more."""
     count, _ = activity.count_and_first_id(db, operation.id)
     if count > MOST_LINES:
         yield f"The last {MOST_LINES} of {count} lines. `provd operation log {operation.id}` prints all."
@@ -168,21 +186,30 @@ def log(db: Db, operation: Operation) -> Iterator[str]:
 
 
 def installer_log(db: Db, operation: Operation) -> list[str]:
-    """Quoted, because the machine writes whole lines. Not parsed: a repeated file name would hide a file."""
+    """Return the lines of the installer's log, each behind `| `, because the machine writes whole lines.
+
+    The log is not parsed: a repeated file name would hide a file.
+    """
     return [f"| {line}" for line in installer_logs.of(db, operation.id).splitlines()]
 
 
 def _row(at: str | None, state: str, title: str, detail: str) -> str:
+    """Format a report line in columns: time, state, and the title with its detail."""
     return f"{at or '':<24}  {state:<11}  {title}{': ' if detail else ''}{detail}"
 
 
 def _memory(mib: int | None) -> str | None:
+    """Format a memory size in MiB for people, or return None if it is unknown or zero."""
     return wording.size(mib << 20) if mib else None
 
 
-def _parts(links: Sequence[Link], disks: Sequence[Disk]) -> list[str]:
+def _device_lines(links: Sequence[Link], disks: Sequence[Disk]) -> list[str]:
+    """Return an indented report line for each NIC and each disk."""
     return _indented(
-        [*(f"Network card: {one.described}" for one in links), *(f"Disk: {one.detailed}" for one in disks)]
+        [
+            *(f"Network card: {link.described}" for link in links),
+            *(f"Disk: {disk.detailed}" for disk in disks),
+        ]
     )
 
 

@@ -41,7 +41,7 @@ class Daemon:
 
 @frozen(kw_only=True)
 class Sources:
-    """Each is a `Missing` if it is not available."""
+    """What a fault report is written from. Each source is a `Missing` if it is not available."""
 
     config: Config | Missing
     database: Path | Missing
@@ -53,13 +53,17 @@ class Sources:
 
 
 def write_report(sources: Sources, wanted: str | None) -> str:
-    """Blocks, and changes nothing. Raises `NotFound` if the database does not have what is `wanted`."""
+    """Return the text of a fault report about provd and one operation, with all secrets masked.
+
+    `wanted` is an operation's number or a host's name. Raises `NotFound` if the database does not have it.
+    This blocks, and changes nothing.
+    """
     with ExitStack() as stack:
         db = attempt(lambda: stack.enter_context(open_read_only(need(sources.database))))
         chosen = attempt(lambda: about.choose(need(db), wanted))
         if isinstance(chosen, Missing) and isinstance(chosen.__cause__, NotFound):
             raise chosen.__cause__
-        sections = list(_of_provd(sources, db))
+        sections = list(_provd_sections(sources, db))
         if isinstance(chosen, Missing):
             operation, subject = None, "unknown"
             sections.append(Section("Operation", [], str(chosen)))
@@ -67,7 +71,7 @@ def write_report(sources: Sources, wanted: str | None) -> str:
             subject = f"none ({chosen[1]})"
         else:
             subject = f"{operation.id}, {operation.noun} of {operation.hostname} ({chosen[1]})"
-            sections += _of_operation(sources, need(db), operation)
+            sections += _operation_sections(sources, need(db), operation)
         secrets, unread = _secrets(sources, db, operation)
     top = [f"provd report, {rfc3339(now())}", f"Operation: {subject}"]
     if isinstance(sources.daemon, Missing):
@@ -78,9 +82,10 @@ def write_report(sources: Sources, wanted: str | None) -> str:
 
 
 def attempt(read: Callable[[], T]) -> T | Missing:
+    """Return the result of `read()`, or a `Missing` with the reason if it raises any exception."""
     try:
         return read()
-    # A fence, like the one in `section`.
+    # Catch everything, as `section` does: one broken source must not prevent the report.
     except Exception as exc:
         missing = Missing(reason_of(exc))
         missing.__cause__ = exc
@@ -88,13 +93,17 @@ def attempt(read: Callable[[], T]) -> T | Missing:
 
 
 def need(source: T | Missing) -> T:
+    """Return `source`, or raise it if it is a `Missing`."""
     if isinstance(source, Missing):
         raise source
     return source
 
 
-def _of_provd(sources: Sources, db: Db | Missing) -> Iterator[Section]:
+def _provd_sections(sources: Sources, db: Db | Missing) -> Iterator[Section]:
+    """Yield the report sections about provd itself: versions, boot loaders, images, nodes and doctor."""
+
     def programs() -> Iterator[str]:
+        """Yield the report lines with the versions of the software and of the database schema."""
         yield from versions.programs()
         yield from versions.schema(need(db))
 
@@ -103,18 +112,22 @@ def _of_provd(sources: Sources, db: Db | Missing) -> Iterator[Section]:
     yield section("Boot loaders", lambda: versions.loaders(need(sources.config)))
     yield section("Images", lambda: versions.installer_images(need(db)))
     yield section("Cluster nodes", lambda: versions.members(need(db), survey))
-    yield section("Doctor", lambda: _checks(need(sources.doctor)))
+    yield section("Doctor", lambda: _doctor_lines(need(sources.doctor)))
 
 
-def _checks(report: Report) -> Iterator[str]:
+def _doctor_lines(report: Report) -> Iterator[str]:
+    """Yield the report lines for the doctor's checks, most urgent first, with evidence and advice."""
     yield f"Checked at {rfc3339(report.at)}: {summary(report.checks)}"
     for check in most_urgent_first(report.checks):
         yield f"{check.result:<7}  {check.name}: {check.message}"
         yield from (f"{'':<7}  {more}" for more in (check.evidence, check.advice) if more)
 
 
-def _of_operation(sources: Sources, db: Db, operation: Operation) -> Iterator[Section]:
+def _operation_sections(sources: Sources, db: Db, operation: Operation) -> Iterator[Section]:
+    """Yield the report sections about an operation: outcome, steps, boot progress, hardware and logs."""
+
     def contacts() -> Iterator[str]:
+        """Return the report lines for the machine's boot requests. Raises `Missing` without the daemon."""
         if isinstance(sources.daemon, Missing):
             raise Missing("only the running daemon has them")
         return about.contacts(sources.daemon.contacts(about.mac_of(db, operation)))
@@ -130,12 +143,12 @@ def _of_operation(sources: Sources, db: Db, operation: Operation) -> Iterator[Se
 
 
 def _secrets(sources: Sources, db: Db | Missing, operation: Operation | None) -> tuple[list[Secret], str]:
-    """Also why some could not be read."""
-    found: list[Secret] = []
+    """Return the secrets to mask in the report, and the first reason why some could not be read, or ""."""
+    secrets: list[Secret] = []
     results = [
-        attempt(lambda: found.extend(known_secrets.configured(need(sources.config), sources.credentials))),
-        attempt(lambda: found.extend(known_secrets.sealed(need(db), need(sources.seal)))),
+        attempt(lambda: secrets.extend(known_secrets.configured(need(sources.config), sources.credentials))),
+        attempt(lambda: secrets.extend(known_secrets.sealed(need(db), need(sources.seal)))),
     ]
     if isinstance(daemon := sources.daemon, Daemon):
-        results.append(attempt(lambda: found.extend(daemon.secrets(operation))))
-    return found, next((str(one) for one in results if one is not None), "")
+        results.append(attempt(lambda: secrets.extend(daemon.secrets(operation))))
+    return secrets, next((str(result) for result in results if result is not None), "")

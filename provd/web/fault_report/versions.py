@@ -1,4 +1,4 @@
-"""The versions in a fault report: of provd, its loaders and images, and the cluster's members."""
+"""The versions in a fault report: of provd, its loaders and images, and the cluster's nodes."""
 
 import platform
 from collections.abc import Iterator
@@ -22,6 +22,7 @@ LIBRARIES = ("trio", "hypercorn", "quart", "httpx", "paramiko", "cryptography", 
 
 
 def programs() -> Iterator[str]:
+    """Yield report lines with the versions of provd, Python, the OS, the kernel, SQLite and the libraries."""
     yield from fields({"provd": __version__, "Python": platform.python_version()})
     with suppress(OSError):
         yield f"OS: {platform.freedesktop_os_release()['PRETTY_NAME']}"
@@ -35,34 +36,42 @@ def programs() -> Iterator[str]:
 
 
 def schema(db: Db) -> Iterator[str]:
+    """Yield a report line with the database's schema version, and the one that this provd uses."""
     yield f"Schema: {schema_version(db)}. This provd uses {len(migrations())}"
 
 
 def loaders(config: Config) -> Iterator[str]:
+    """Yield a report line for each boot loader: its version, whether it is signed, where it is default."""
     if not config.pxe.enabled:
         yield "Not used: pxe.enabled is false."
         return
-    found = load_loaders(config.pxe.loader_dir, config.pxe.loaders)
-    for name, one in sorted(found.by_name.items()):
+    loaded = load_loaders(config.pxe.loader_dir, config.pxe.loaders)
+    for name, loader in sorted(loaded.by_name.items()):
         notes = [
-            f"version {one.version or 'unknown'}",
-            *(["signed"] if one.signed else []),
-            *(f"default for {kind}" for kind, usual in found.usual.items() if usual.name == name),
+            f"version {loader.version or 'unknown'}",
+            *(["signed"] if loader.signed else []),
+            *(f"default for {kind}" for kind, usual in loaded.usual.items() if usual.name == name),
         ]
         yield f"{name}: {', '.join(notes)}"
 
 
 def installer_images(db: Db) -> Iterator[str]:
-    for one in images.everything(db):
-        default = ", default" if one.is_default else ""
-        yield f"{one.name}: {one.product} {one.release}{default}, SHA-256 {one.sha256}"
+    """Yield a report line for each installer image: product, release, whether it is default, and SHA-256."""
+    for image in images.everything(db):
+        default = ", default" if image.is_default else ""
+        yield f"{image.name}: {image.product} {image.release}{default}, SHA-256 {image.sha256}"
 
 
 def members(db: Db, survey: Survey | None) -> Iterator[str]:
-    """`survey`: the last check of the cluster. The database has only the image and the kernel."""
+    """Yield a report line for each cluster node with its release, image and kernel, as far as known.
+
+    `survey` is the last check of the cluster. The database has only the image and the kernel.
+    """
     nodes = survey.cluster.nodes if survey is not None and survey.cluster is not None else ()
     by_name, installed = {host.hostname: host for host in hosts.everyone(db)}, images.installed(db)
-    for name in sorted({*(node.name for node in nodes), *(one.name for one in node_machines.current(db))}):
+    for name in sorted(
+        {*(node.name for node in nodes), *(machine.name for machine in node_machines.current(db))}
+    ):
         known = []
         if survey is not None and (release := survey.releases.get(name)):
             known.append(f"Proxmox VE {release} at {rfc3339(survey.at)}")

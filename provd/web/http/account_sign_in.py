@@ -27,27 +27,32 @@ from provd.web.http.auth import Authenticator
 log = logging.getLogger("provd.web.http.account_sign_in")
 
 REFUSAL_SECONDS = 3.5
-"""The least time for a refusal. A node takes 3 s, and an account without a role must look the same."""
+"""The minimum time for a refusal. A node takes 3 s, and an account without a role must look the same."""
 AT_ONCE = 2
-"""A wrong password keeps one of the three workers of pvedaemon busy. Operations need one too."""
+"""The maximum number of password checks at a time.
+
+A wrong password keeps one of the three workers of pvedaemon busy. Operations need one too.
+"""
 MOST_NODES = 3
-"""How many are asked for one sign-in."""
+"""The maximum number of nodes that are asked for one sign-in."""
 HALF_LOGIN_SECONDS = 300
 MOST_HALF_LOGINS = 64
 REALMS_SECONDS = 10.0
-"""How long the page shows the same realms, because anyone can open it."""
+"""How long the list of realms is cached, because anyone can open the sign-in page."""
 
 _TICKET = re.compile(r"PVE:\S+:[0-9A-F]{8}::\S+")
-"""Proxmox VE accepts a ticket in place of the password and the second factor."""
+"""The form of a Proxmox VE ticket, which a node would accept in place of password and second factor."""
 
 
 class NotSignedIn(Refused):
-    """The message is for the page, and has nothing that was typed."""
+    """A sign-in has failed. The message is for the page, and has nothing that was typed."""
 
     status = 401
 
 
 class NoNode(NotSignedIn):
+    """No node of the cluster could check the password."""
+
     status = 503
 
     def __init__(self) -> None:
@@ -55,6 +60,8 @@ class NoNode(NotSignedIn):
 
 
 class NoQuorum(NotSignedIn):
+    """The sign-in is refused because provd cannot confirm that the cluster has quorum."""
+
     def __init__(self) -> None:
         super().__init__(
             "provd cannot confirm that the cluster has quorum, so a node may not know that an account was "
@@ -72,13 +79,15 @@ class TooManyAttempts(NotSignedIn):
 
 @frozen
 class Browser:
+    """The client that signs in: its IP address, and a name such as "Firefox on Linux"."""
+
     address: str
     name: str
 
 
 @frozen(kw_only=True)
 class HalfLogin:
-    """The password was right, and the second factor is missing."""
+    """A sign-in whose password was right, and that waits for its second factor."""
 
     account: str
     node: Candidate
@@ -89,10 +98,13 @@ class HalfLogin:
 
     @property
     def kinds(self) -> Sequence[str]:
+        """The kinds of second factor that the account can enter, such as `totp`."""
         return login.offered(self.ticket)
 
 
 class AccountSignIn:
+    """Checks passwords and second factors with a cluster node, with rate limits, and opens sessions."""
+
     def __init__(self, cluster: AccountLogin, authenticator: Authenticator) -> None:
         self.cluster = cluster
         self._authenticator = authenticator
@@ -104,36 +116,47 @@ class AccountSignIn:
         self._found_at = -math.inf
 
     async def realms(self) -> Sequence[str]:
-        """For the page. Empty if no node responds."""
+        """Return the sorted names of the cluster's authentication realms, for the sign-in page.
+
+        The list is cached for `REALMS_SECONDS`, and is empty if no node responds.
+        """
         async with self._finding:
             if trio.current_time() - self._found_at >= REALMS_SECONDS:
-                await self._find()
+                await self._find_node()
         return sorted(self._found.realms) if self._found is not None else []
 
     async def with_password(
         self, user: str, realm: str, password: Secret, browser: Browser
     ) -> Secret | HalfLogin:
-        """Returns the secret of a session, unless a second factor is needed. Raises `NotSignedIn`."""
-        self._need_quorum(user if user == ROOT else f"{user}@{realm}")
+        """Have a node check the password, and return the secret of a new session.
+
+        Returns a `HalfLogin` instead if a second factor is needed. Raises `NotSignedIn` for a wrong password,
+        an account without a role, too many attempts, no quorum or no node.
+        """
+        self._require_quorum(user if user == ROOT else f"{user}@{realm}")
         with self._attempt(browser):
-            found = await self._find()
+            found = await self._find_node()
             if found is None:
                 raise NoNode
             name = user if "@" in user and realm_of(user) in found.realms else f"{user}@{realm}"
-            chosen = found.realms.get(realm_of(name))
-            if chosen is not None and not chosen.has_passwords:
+            known_realm = found.realms.get(realm_of(name))
+            if known_realm is not None and not known_realm.has_passwords:
                 raise NotSignedIn(
                     "This realm uses OpenID Connect, which works only on the pages of Proxmox VE. "
                     "Use an account of another realm, or a sign-in link."
                 )
-            account = _with_role(name, chosen, self.cluster.store.read(accounts.roles))
+            account = _with_role(name, known_realm, self.cluster.store.read(accounts.roles))
             refuse_at = trio.current_time() + REFUSAL_SECONDS
-            with self._recorded(f"a sign-in as {account or 'an account without a role'}", browser):
+            with self._log_refusal(f"a sign-in as {account or 'an account without a role'}", browser):
                 if account is not None and password and not _TICKET.search(password.reveal()):
-                    found, ticket = await self._ask_any(found, account, password)
+                    found, ticket = await self._ask_any_node(found, account, password)
                     if ticket is not None and ticket.NeedTFA:
-                        return self._keep(HalfLogin(account=account, node=found.node, ticket=ticket))
-                    if ticket is not None and (session := await self._open(found.node, ticket, browser)):
+                        return self._keep_half_login(
+                            HalfLogin(account=account, node=found.node, ticket=ticket)
+                        )
+                    if ticket is not None and (
+                        session := await self._open_session(found.node, ticket, browser)
+                    ):
                         return session
                 await trio.sleep_until(refuse_at)
                 raise NotSignedIn(
@@ -142,67 +165,96 @@ class AccountSignIn:
                 )
 
     def half_login(self, secret: Secret) -> HalfLogin | None:
-        self._half = {key: one for key, one in self._half.items() if one.expires_at > trio.current_time()}
+        """Return the sign-in with this cookie that waits for its second factor.
+
+        None if unknown or expired.
+        """
+        self._half = {key: half for key, half in self._half.items() if half.expires_at > trio.current_time()}
         return self._half.get(secret.digest())
 
     async def with_code(self, half: HalfLogin, code: Secret, browser: Browser) -> Secret:
-        """Returns the secret of a session. Raises `NotSignedIn`."""
+        """Have the node check the second factor of `half`, and return the secret of a new session.
+
+        Raises `NotSignedIn` if it is not accepted.
+        """
         response = login.response_to(half.ticket, code)
         if response is None:
             raise NotSignedIn(f"This is not a valid code. Enter {login.describe(half.kinds)}.")
-        self._need_quorum(half.account)
-        with self._attempt(browser), self._recorded(f"the second factor of {half.account}", browser):
-            ticket = await self._ask(half.node, half.account, response, half.ticket.ticket)
+        self._require_quorum(half.account)
+        with self._attempt(browser), self._log_refusal(f"the second factor of {half.account}", browser):
+            ticket = await self._ask_node(half.node, half.account, response, half.ticket.ticket)
             if ticket is not None and not ticket.NeedTFA:
                 self._half.pop(half.secret.digest(), None)
-                if session := await self._open(half.node, ticket, browser):
+                if session := await self._open_session(half.node, ticket, browser):
                     return session
             raise NotSignedIn(
                 "The code was not accepted. Try a new one. Proxmox VE accepts codes only with quorum, and "
                 "locks TOTP after 8 wrong ones."
             )
 
-    def _need_quorum(self, account: str) -> None:
-        """Called before an attempt counts, so that the refusal does not lock out root@pam."""
+    def _require_quorum(self, account: str) -> None:
+        """Record a refusal and raise `NoQuorum` if provd sees no quorum, unless `account` is root@pam.
+
+        It is called before an attempt counts, so that the refusal does not lock out root@pam.
+        """
         if account != ROOT and not self.cluster.sees_quorum:
             self._authenticator.report_refusal("accounts other than root@pam", "provd sees no quorum")
             raise NoQuorum
 
-    async def _find(self) -> LoginNode | None:
+    async def _find_node(self) -> LoginNode | None:
+        """Find a node that responds, and cache it with its realms. None if no node responds."""
         self._found = await self.cluster.find()
         self._found_at = trio.current_time()
         return self._found
 
-    async def _ask_any(
+    async def _ask_any_node(
         self, first: LoginNode, account: str, password: Secret
     ) -> tuple[LoginNode, Ticket | None]:
-        """A node can respond although it cannot check a password. A refusal is final."""
+        """Send the password to `first`, then to other nodes until one can check it.
+
+        Returns that node and its ticket, which is None for a refusal. A refusal is final. A node can respond
+        although it cannot check a password. Raises `NoNode` after at most `MOST_NODES` have failed.
+        """
         failed: list[Candidate] = []
         found: LoginNode | None = first
         while found is not None:
             with suppress(NoNode):
-                return found, await self._ask(found.node, account, password)
+                return found, await self._ask_node(found.node, account, password)
             failed.append(found.node)
             found = await self.cluster.find(failed) if len(failed) < MOST_NODES else None
         raise NoNode
 
-    async def _ask(self, node: Candidate, account: str, secret: Secret, challenge: str = "") -> Ticket | None:
+    async def _ask_node(
+        self, node: Candidate, account: str, secret: Secret, challenge: str = ""
+    ) -> Ticket | None:
+        """Send a password or second factor to `node`, and return its ticket, or None if it refuses.
+
+        Raises `NoNode` if the request fails, and `NoQuorum` if the quorum was lost meanwhile.
+        """
         try:
             async with self._at_once:
-                self._need_quorum(account)  # It can be lost while other nodes are asked.
+                self._require_quorum(account)  # It can be lost while other nodes are asked.
                 return await self.cluster.request_ticket(node, account, secret, challenge)
         except ClusterFailed as exc:
             log.warning("could not check the sign-in of %s: %s", account, exc)
             raise NoNode from None
 
-    async def _open(self, node: Candidate, ticket: Ticket, browser: Browser) -> Secret | None:
+    async def _open_session(self, node: Candidate, ticket: Ticket, browser: Browser) -> Secret | None:
+        """Open a session for the ticket's account, and return its secret.
+
+        None if the sign-in with accounts is turned off, or the account has no role in the node's cluster.
+        """
         if not self.cluster.is_on():  # It can be turned off while a node checks the password.
             return None
         return await self._authenticator.open_account_session(
             ticket.username, node.fingerprint, browser.address, browser.name
         )
 
-    def _keep(self, half: HalfLogin) -> HalfLogin:
+    def _keep_half_login(self, half: HalfLogin) -> HalfLogin:
+        """Store and return a sign-in that waits for its second factor. The oldest goes if there are too many.
+
+        Raises `NotSignedIn` if the account has only WebAuthn.
+        """
         if not half.kinds:
             raise NotSignedIn(
                 "This account has only a security key or passkey (WebAuthn), which works only on the pages "
@@ -216,7 +268,10 @@ class AccountSignIn:
 
     @contextmanager
     def _attempt(self, browser: Browser) -> Iterator[None]:
-        """It counts as failed unless the block ends without an exception."""
+        """Count the block as a failed sign-in of the browser's address, unless it ends without an exception.
+
+        Raises `TooManyAttempts` if no attempts are left.
+        """
         if seconds := self._attempts.begin(browser.address):
             self._authenticator.report_refusal(
                 "more sign-ins", f"too many have failed, last {browser.address}"
@@ -226,8 +281,8 @@ class AccountSignIn:
         self._attempts.take_back(browser.address)
 
     @contextmanager
-    def _recorded(self, what: str, browser: Browser) -> Iterator[None]:
-        """Records a refusal, also if the browser does not wait for it."""
+    def _log_refusal(self, what: str, browser: Browser) -> Iterator[None]:
+        """Record a refused sign-in in the activity log if the block raises, even if the browser has left."""
         try:
             yield
         except BaseException as exc:
@@ -237,9 +292,19 @@ class AccountSignIn:
 
 
 def _with_role(name: str, realm: Realm | None, roles: Mapping[str, object]) -> str | None:
-    """The account with a role that `name` means. Only its password is sent to the cluster."""
+    """Return the account in `roles` that the typed `name` means, or None if it has no role.
+
+    Case is ignored if the realm may ignore it. Only the password of such an account is sent to the cluster.
+    """
     if name in roles:
         return name
     if realm is None or not realm.may_ignore_case:
         return None
-    return next((one for one in roles if one.lower() == name.lower() and realm_of(one) == realm.realm), None)
+    return next(
+        (
+            account
+            for account in roles
+            if account.lower() == name.lower() and realm_of(account) == realm.realm
+        ),
+        None,
+    )

@@ -19,29 +19,42 @@ log = logging.getLogger("provd.web.http.anonymous_limit")
 App = Callable[[Scope, ASGIReceiveCallable, ASGISendCallable], Coroutine[Any, Any, None]]
 
 OWN_BURST, OWN_SECONDS = 30, 2
-"""Requests that each address always has, and the time to regain one. An installation needs ten."""
+"""The number of requests that each address always has, and the time to regain one.
+
+An installation needs ten.
+"""
 SHARED_BURST, SHARED_SECONDS = 3_000, 1 / 20
-"""Further requests of all addresses together. A whole fleet can start at once, also behind one router."""
+"""The further requests that all addresses share, and the time to regain one.
+
+A whole fleet can start at once, also behind one router.
+"""
 
 
 class AnonymousLimit:
+    """The rate limit for anonymous requests: a budget for each address, and then one that all share."""
+
     def __init__(self) -> None:
         self._own = RateLimit(OWN_BURST, OWN_SECONDS)
         self._shared = RateLimit(SHARED_BURST, SHARED_SECONDS)
         self._warnings = RateLimit(burst=1, seconds=60)
 
     def count(self, address: str | None) -> None:
-        """`address` has sent a request without signing in."""
+        """Charge an anonymous request to the budget of `address`, or to the shared one if that is used up."""
         if not self._own.allows(address):
             self._shared.allows()
 
     def _exhausted(self, address: str) -> bool:
+        """Whether both the budget of `address` and the shared budget are used up."""
         return self._own.exhausted(address) and self._shared.exhausted()
 
     def protect(self, app: App, refuse: App, authenticator: Authenticator) -> App:
-        """Anonymous requests from addresses that have none left go to `refuse`. `app` counts the others."""
+        """Wrap `app` so that anonymous requests from an address without any budget left go to `refuse`.
+
+        `app` has to count the other anonymous requests.
+        """
 
         async def gate(scope: Scope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
+            """Pass a request to `app`, or to `refuse` if it is anonymous and over the rate limit."""
             if scope["type"] == "http" and (client := scope.get("client")):
                 address = client[0]
                 if self._exhausted(address) and not await is_signed_in(scope, authenticator):
@@ -55,6 +68,10 @@ class AnonymousLimit:
 
 
 async def is_signed_in(scope: Any, authenticator: Authenticator) -> bool:
+    """Whether an ASGI request comes over the Unix socket, or has a valid token or session cookie.
+
+    Always true if authentication is off.
+    """
     if LOCAL_USER in scope.get("extensions", {}):
         return True
     headers = {name: value.decode("latin-1") for name, value in scope["headers"]}

@@ -30,6 +30,8 @@ TEXT = ("text/", "image/svg")
 
 @frozen(kw_only=True)
 class Asset:
+    """A static file in memory."""
+
     body: bytes
     content_type: str
 
@@ -39,7 +41,7 @@ class Asset:
 
     @cached_property
     def gzipped(self) -> bytes | None:
-        """None if compression saves nothing."""
+        """The body compressed with gzip. None if it is not text, or if compression saves nothing."""
         if not self.content_type.startswith(TEXT):
             return None
         # No timestamp in the header, so that the bytes are the same after every restart.
@@ -48,7 +50,10 @@ class Asset:
 
 
 def static_folder() -> Path:
-    """In the package if installed from a wheel, beside it in a checkout. Raises `ConfigError`."""
+    """Return the folder of the dashboard's static files. Raises `ConfigError` if it is missing.
+
+    It is in the package if provd is installed from a wheel, and beside it in a checkout.
+    """
     package = Path(provd.__file__).parent
     # In this order, because `static` beside an installed package could belong to another one.
     for folder in (package / "static", package.parent / "static"):
@@ -58,7 +63,7 @@ def static_folder() -> Path:
 
 
 def read_assets(folder: Path) -> Mapping[str, Asset]:
-    """All files by their path in `folder`."""
+    """Read all files of a served type below `folder`, and return them by their relative path."""
     return {
         file.relative_to(folder).as_posix(): Asset(
             body=file.read_bytes(), content_type=CONTENT_TYPES[file.suffix]
@@ -70,13 +75,13 @@ def read_assets(folder: Path) -> Mapping[str, Asset]:
 
 @cache
 def ours() -> Mapping[str, Asset]:
-    """The dashboard's files as of the first call."""
+    """Return the dashboard's static files by path. They are read once, at the first call."""
     return read_assets(static_folder())
 
 
 @cache
 def version() -> str:
-    """A digest of all files, so that pages of different versions do not share a worker."""
+    """Return a digest of all static files, so that pages of different versions do not share a worker."""
     digest = blake2b(digest_size=8)
     for name, asset in ours().items():
         digest.update(f"{name} {asset.etag}\n".encode())
@@ -84,6 +89,7 @@ def version() -> str:
 
 
 def blueprint(folder: Path | None = None) -> Blueprint:
+    """Return the routes that serve `/static/…` and the favicon from `folder`, or from provd's own files."""
     assets = Blueprint("assets", __name__)
     known = read_assets(folder) if folder else ours()
 
@@ -92,15 +98,15 @@ def blueprint(folder: Path | None = None) -> Blueprint:
         asset = known.get(name)
         if asset is None:
             abort(404)
-        packed = asset.gzipped is not None and request.accept_encodings.quality("gzip") > 0
+        use_gzip = asset.gzipped is not None and request.accept_encodings.quality("gzip") > 0
         # The compressed form needs its own strong validator (RFC 9110 §8.8.1).
-        etag = f"{asset.etag}-gzip" if packed else asset.etag
+        etag = f"{asset.etag}-gzip" if use_gzip else asset.etag
         if etag in request.if_none_match:
             # An explicit body, because otherwise Quart needs the loop of asyncio.
             response = Response(b"", status=304)
         else:
-            response = Response(asset.gzipped if packed else asset.body, content_type=asset.content_type)
-            if packed:
+            response = Response(asset.gzipped if use_gzip else asset.body, content_type=asset.content_type)
+            if use_gzip:
                 response.content_encoding = "gzip"
         response.set_etag(etag)
         response.vary.add("Accept-Encoding")

@@ -35,7 +35,7 @@ SESSION_LIFETIME = timedelta(days=30)
 SESSION_IDLE = timedelta(days=7)
 """A session ends after this time without a request."""
 TOUCH_EVERY = timedelta(minutes=1)
-"""Precision of "last used", to limit the writes."""
+"""How often "last used" is updated at most, to limit the writes."""
 
 ENVIRONMENT = "environment"
 """The name of the token in the environment of provd."""
@@ -45,15 +45,18 @@ _FOREIGN_TOKEN = re.compile(r"[!-~]{32,200}")
 
 @frozen(kw_only=True)
 class Actor:
-    """Who sent a request."""
+    """The user or token that has sent a request, with its role."""
 
     name: str
-    """For the activity log."""
+    """The name under which the activity log records it."""
     role: Role = Role.ADMIN
     session: Session | None = None
-    """Browsers also send cookies for requests of other websites, so `request_security.py` checks their
-    origin."""
+    """The browser session, if the request was authenticated by its cookie.
+
+    Browsers also send cookies for requests of other websites, so `request_security.py` checks their origin.
+    """
     by_token: bool = False
+    """Whether it has used an API token or the Unix socket, which another website cannot cause."""
     token: str = ""
     """The name of the API token."""
     still_valid: Callable[[], bool] = lambda: True
@@ -87,10 +90,12 @@ async def create_token(
 
 
 def is_name(text: str) -> bool:
+    """Whether `text` is a valid name for a token or user: 1 to 64 letters, digits, spaces and `._@-`."""
     return _NAME.fullmatch(text) is not None
 
 
 def check_name(name: str) -> None:
+    """Raise `Invalid` unless `name` is a valid name for a token or user."""
     if not is_name(name):
         raise Invalid(
             f"{name[:70]!r} is not a valid name: use 1 to 64 letters, digits, spaces and ._@-", "name"
@@ -98,9 +103,9 @@ def check_name(name: str) -> None:
 
 
 async def accept_token(fleet: Fleet, name: str, token: Secret) -> bool:
-    """Accept a configured token. Repeating this changes nothing.
+    """Store a token from the configuration as an admin token. Repeating this changes nothing.
 
-    Replaces another token of that name. A token from `create_token` keeps its own name and role. Returns
+    It replaces another token of that name. A token from `create_token` keeps its own name and role. Returns
     False if this token was revoked, so that a restart does not undo that. Raises `ConfigError` for a weak
     token.
     """
@@ -124,7 +129,10 @@ async def accept_token(fleet: Fleet, name: str, token: Secret) -> bool:
 
 
 async def end_token(fleet: Fleet, name: str) -> None:
-    """End a token that is no longer configured. It can be configured again, unless it was revoked."""
+    """Delete the token `name`, which the configuration does not have any more, and log that.
+
+    It can be configured again, unless it was revoked. A revoked or unknown token is left alone.
+    """
     if not any(token.name == name and token.revoked_at is None for token in list_tokens(fleet.store)):
         return
 
@@ -154,7 +162,10 @@ async def revoke_token(fleet: Fleet, name: str, by: str) -> None:
 async def create_sign_in_link(
     store: Store, public_url: str, lifetime: timedelta = LINK_LIFETIME, user: User | None = None
 ) -> Secret:
-    """A URL that starts one session, once. Raises `Invalid` for the user's name."""
+    """Create and return a URL that starts one session, once. Raises `Invalid` for a bad user name.
+
+    `lifetime` is capped at `LONGEST_LINK_LIFETIME`.
+    """
     user = user or User()
     if user.name:
         check_name(user.name)
@@ -166,15 +177,17 @@ async def create_sign_in_link(
 
 
 def list_sessions(store: Store, at: datetime) -> list[Session]:
+    """Return the browser sessions that are still valid at `at`."""
     return [session for session in store.read(rows.sessions) if is_valid(session, at)]
 
 
 def is_valid(session: Session, at: datetime) -> bool:
+    """Whether the session is neither older than `SESSION_LIFETIME` nor idle for over `SESSION_IDLE`."""
     return at - session.created_at <= SESSION_LIFETIME and at - session.last_seen_at <= SESSION_IDLE
 
 
 async def end_session(fleet: Fleet, session_id: int, by: str = "") -> None:
-    """Sign a browser out. `by`: who did it, if it was not the user. Raises `NotFound`."""
+    """Sign a browser out, and log that. `by` is who did it, if not the user. Raises `NotFound`."""
 
     def work(change: Change) -> None:
         session = rows.end_session(change.db, session_id)
@@ -199,9 +212,10 @@ class Authenticator:
         self._refusals = RateLimit(burst=1, seconds=600)
 
     async def authenticate(self, authorization: str | None, cookie: str | None) -> Actor | None:
-        """None without a valid credential. An invalid bearer token is not replaced by a valid cookie.
+        """Return who has this bearer token or session cookie, or None without a valid credential.
 
-        Other schemes belong to a reverse proxy.
+        With authentication off, it is `NOBODY`, an admin. An invalid bearer token is not replaced by a valid
+        cookie. Other schemes belong to a reverse proxy.
         """
         if not self.auth:
             return NOBODY
@@ -210,22 +224,33 @@ class Authenticator:
         return await self._by_cookie(cookie) if cookie else None
 
     async def open_session(self, link_token: Secret, address: str = "", browser: str = "") -> Secret | None:
-        """Use a sign-in link. None if it is unknown, used, or expired."""
+        """Use up a sign-in link, and return the secret of a new session.
+
+        None if the link is unknown, used or expired.
+        """
         at = self._clock()
         return await self._open(lambda db: rows.use_link(db, link_token.digest(), at), address, browser)
 
     async def open_account_session(
         self, account: str, fingerprint: str, address: str, browser: str
     ) -> Secret | None:
-        """The node with this certificate has accepted `account`. None if it has no role in that cluster."""
+        """Open a session for a Proxmox VE account that a node has accepted, and return its secret.
+
+        `fingerprint` is that of the node's certificate. None if the account has no role in that cluster.
+        """
 
         def user(db: Db) -> User | None:
+            """Return the account as a user with its role, or None if it has none in this cluster."""
             role = accounts.roles(db).get(account) if accounts.belong_to(db, fingerprint) else None
             return User(name=account, role=role, account=account) if role is not None else None
 
         return await self._open(user, address, browser)
 
     async def _open(self, find: Callable[[Db], User | None], address: str, browser: str) -> Secret | None:
+        """Open and log a session for the user that `find` returns, and return its secret.
+
+        None if `find` returns no user. Expired sessions are deleted in the same transaction.
+        """
         secret, at = Secret.random(), self._clock()
 
         def work(change: Change) -> bool:
@@ -244,7 +269,7 @@ class Authenticator:
         return secret if await self.fleet.change(work) else None
 
     def report_refusal(self, who: str, what: str) -> None:
-        """Record a refusal, at most once in ten minutes for each `who`."""
+        """Write a refusal to the activity log, at most once in ten minutes for each `who`."""
         if self._refusals.allows(who):
             message = f"refused {who}: {what}"
             self.fleet.note_soon(
@@ -252,8 +277,10 @@ class Authenticator:
             )
 
     def report_token(self, authorization: str, address: str) -> None:
-        """Record a request with an invalid token. All unknown ones count as one, because anyone can send
-        them."""
+        """Write a request with an unknown, expired or revoked token to the activity log, as a refusal.
+
+        All unknown tokens share one rate limit, because anyone can send them.
+        """
         token = self._token(bearer_token(authorization))
         if token is None:
             self.report_refusal("an unknown token", f"last used from {address}")
@@ -261,9 +288,12 @@ class Authenticator:
             self.report_refusal(f"token {token.name}", f"it is {token.state(self._clock())}")
 
     def _token(self, secret: Secret) -> Token | None:
+        """Return the stored token with this secret, even if it has expired or is revoked, or None."""
         return self.fleet.store.read_cached(rows.token_of, secret.digest())
 
     async def _by_token(self, secret: Secret) -> Actor | None:
+        """Return the actor for a valid API token and record its use, or None if the token is not valid."""
+
         def valid_token() -> Token | None:
             token = self._token(secret)
             return token if token is not None and token.state(self._clock()) == "valid" else None
@@ -271,8 +301,8 @@ class Authenticator:
         token = valid_token()
         if token is None:
             return None
-        at, number = self._clock(), token.id
-        await self._touch(token.last_used_at, at, lambda db: rows.touch_token(db, number, at))
+        at, token_id = self._clock(), token.id
+        await self._record_use(token.last_used_at, at, lambda db: rows.touch_token(db, token_id, at))
         return Actor(
             name=f"token {token.name}",
             role=token.role,
@@ -282,6 +312,7 @@ class Authenticator:
         )
 
     async def _by_cookie(self, text: str) -> Actor | None:
+        """Return the actor for a valid session cookie and record its use, or None if it is not valid."""
         digest = Secret(text).digest()
 
         def valid_session() -> Session | None:
@@ -292,7 +323,7 @@ class Authenticator:
         if session is None:
             return None
         at = self._clock()
-        await self._touch(session.last_seen_at, at, lambda db: rows.touch_session(db, digest, at))
+        await self._record_use(session.last_seen_at, at, lambda db: rows.touch_session(db, digest, at))
         return Actor(
             name=session.name,
             role=session.user.role,
@@ -300,7 +331,11 @@ class Authenticator:
             still_valid=lambda: valid_session() is not None,
         )
 
-    async def _touch(self, last: datetime | None, at: datetime, work: Callable[[Db], None]) -> None:
+    async def _record_use(self, last: datetime | None, at: datetime, work: Callable[[Db], None]) -> None:
+        """Run `work` to save that a credential was used at `at`, unless `last` is less than a minute old.
+
+        A database error is only logged, and suspends these writes for a minute.
+        """
         if last is not None and at - last < TOUCH_EVERY:
             return
         if self._touch_after is not None and at < self._touch_after:
@@ -315,9 +350,10 @@ class Authenticator:
 
 
 def is_bearer(authorization: str) -> bool:
+    """Whether an Authorization header has the scheme Bearer."""
     return authorization.partition(" ")[0].lower() == "bearer"
 
 
 def bearer_token(authorization: str) -> Secret:
-    """Empty for another scheme."""
+    """Return the token in an Authorization header. It is empty for another scheme than Bearer."""
     return Secret(authorization.partition(" ")[2].strip() if is_bearer(authorization) else "")

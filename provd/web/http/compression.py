@@ -17,15 +17,18 @@ TYPES = frozenset({"text/html", "application/json"})
 SMALLEST = 1024
 """Minimum size in bytes. Smaller responses fit into one packet anyway."""
 LEVEL = 6
-"""A low level, because DHCP shares the event loop: a page of 100 hosts shrinks from 200 to 10 kB in 1 ms,
-and takes 25 ms to render."""
+"""The gzip level. It is low, because DHCP shares the event loop.
+
+A page of 100 hosts shrinks from 200 to 10 kB in 1 ms, and takes 25 ms to render.
+"""
 
 
 def install(app: Quart) -> None:
-    """Compress the responses of `app` for signed-in users."""
+    """Make `app` compress larger HTML and JSON responses to signed-in users, unless they can have secrets."""
 
     @app.after_request
     async def compress(response: Response) -> Response:
+        """Gzip an HTML or JSON response to a signed-in user if it is large and the client accepts that."""
         route: RouteClass | None = g.get("route")
         if route is None or route.plane is not Plane.OPERATOR or response.mimetype not in TYPES:
             return response

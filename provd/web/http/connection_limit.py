@@ -18,7 +18,7 @@ SIGN_IN = "provd.sign_in"
 
 @define(eq=False)
 class Slot:
-    """One connection."""
+    """The entry of one open connection in a `ConnectionLimit`."""
 
     address: str
     waits_since: float = Factory(trio.current_time)
@@ -29,11 +29,11 @@ class Slot:
 
 
 class ConnectionLimit:
-    """Every client can connect. Above `most` connections, the least useful one is closed.
+    """A limit on open connections. Every client can connect; above `most`, the least useful one is closed.
 
-    It belongs to the address with the most connections, and provd has waited for its client the longest. So
-    clients that open many connections lose their own, and a fleet behind one router can use all that is free.
-    Connections of signed-in users have their own limit.
+    That one belongs to the address with the most connections, and provd has waited for its client the
+    longest. So clients that open many connections lose their own, and a fleet behind one router can use all
+    that is free. Connections of signed-in users have their own limit.
     """
 
     def __init__(self, most: int) -> None:
@@ -42,6 +42,10 @@ class ConnectionLimit:
 
     @contextmanager
     def admit(self, address: str) -> Iterator[Slot]:
+        """Count a new anonymous connection for the duration of the block, and yield its slot.
+
+        If that exceeds the limit, the least useful anonymous connection is closed.
+        """
         slot = Slot(address)
         self._slots.add(slot)
         self._enforce(signed_in=False)
@@ -51,12 +55,16 @@ class ConnectionLimit:
             self._slots.discard(slot)
 
     def sign_in(self, slot: Slot) -> None:
-        """Someone has signed in on this connection."""
+        """Move a connection to the separate limit of signed-in users, because one has authenticated on it."""
         if not slot.signed_in:
             slot.signed_in = True
             self._enforce(signed_in=True)
 
     def _enforce(self, *, signed_in: bool) -> None:
+        """Close the least useful signed-in or anonymous connection if that group is above the limit.
+
+        It is the one that provd has waited for the longest, of the address with the most connections.
+        """
         slots = [slot for slot in self._slots if slot.signed_in is signed_in]
         if len(slots) <= self._most:
             return
@@ -67,13 +75,16 @@ class ConnectionLimit:
 
 
 def plain_address(address: str) -> str:
-    """An IPv6 socket calls the IPv4 client 192.0.2.1 `::ffff:192.0.2.1`."""
+    """Return the address without the `::ffff:` that an IPv6 socket puts before that of an IPv4 client."""
     return address.removeprefix("::ffff:") if "." in address else address
 
 
 @contextmanager
 def open_listeners(sockets: Sequence[socket.socket]) -> Iterator[list[trio.SocketListener]]:
-    """One listener per socket. The sockets are closed at the end."""
+    """Yield a Trio listener for each listening socket, and close the sockets at the end.
+
+    TCP sockets get no-delay, keepalive and a timeout for unacknowledged data.
+    """
     with ExitStack() as stack:
         for sock in sockets:
             stack.enter_context(closing(sock))

@@ -39,6 +39,7 @@ MOST_ROWS = 1_000
 
 
 def _row_limit(rows: int) -> int:
+    """Clamp a requested number of rows to the range from 1 to `MOST_ROWS`."""
     return min(max(rows, 1), MOST_ROWS)
 
 
@@ -47,7 +48,7 @@ Limit = Annotated[int, _row_limit, f"The number of rows, at most {MOST_ROWS}."]
 
 @frozen
 class Created(Generic[T]):
-    """201"""
+    """A result that is sent with status 201: something was created."""
 
     view: T
     location: str | None = None
@@ -55,7 +56,7 @@ class Created(Generic[T]):
 
 @frozen
 class Accepted(Generic[T]):
-    """202: what was started continues after the response."""
+    """A result that is sent with status 202: what was started continues after the response."""
 
     view: T
     location: str | None = None
@@ -63,14 +64,14 @@ class Accepted(Generic[T]):
 
 @frozen
 class Unavailable(Generic[T]):
-    """503: provd cannot do its work."""
+    """A result that is sent with status 503: provd cannot do its work."""
 
     view: T
     location: None = None
 
 
 STATUS: Mapping[Any, int] = {Created: 201, Accepted: 202, type(None): 204, Unavailable: 503}
-"""200 for all other results."""
+"""The HTTP status for each type of result. All other results get 200."""
 
 
 @frozen
@@ -89,16 +90,18 @@ class Media:
 
 @frozen
 class Argument:
+    """A path, query or header parameter of an endpoint."""
+
     name: str
-    """As sent by clients."""
+    """The name that clients send."""
     place: str
-    """`path`, `query` or `header`."""
+    """Where it is sent: `path`, `query` or `header`."""
     kind: Any
     default: Any = REQUIRED
 
     @property
     def is_list(self) -> bool:
-        """Lists are sent as `?id=1&id=2`."""
+        """Whether the argument takes several values, which are sent as `?id=1&id=2`."""
         return input_parser.is_list(
             get_args(self.kind)[0] if get_origin(self.kind) is Annotated else self.kind
         )
@@ -109,14 +112,15 @@ class Signature:
     """What an endpoint accepts and returns."""
 
     arguments: Mapping[str, Argument]
-    """By the names in the function."""
+    """The arguments, by their names in the function."""
     body: Any
-    """None: there is no body."""
+    """The type of the body, or None if there is no body."""
     returns: Any
     doc: str
 
     @classmethod
     def of(cls, handler: Callable[..., object]) -> "Signature":
+        """Read an endpoint's arguments, body type, return type and docstring from its handler."""
         kinds = get_type_hints(handler, include_extras=True)
         returns = kinds.pop("return")
         body = kinds.pop("body", None)
@@ -126,12 +130,17 @@ class Signature:
 
 
 def endpoint(handler: Callable[P, Awaitable[object]]) -> Callable[..., Awaitable[Response]]:
+    """Turn a typed handler into a Quart view that parses the request and sends the result as JSON.
+
+    The view keeps the handler's `Signature`, from which the API's documentation is written.
+    """
     signature = Signature.of(handler)
     call: Callable[..., Awaitable[object]] = handler
 
     @wraps(handler)
     async def respond(**path: object) -> Response:
-        arguments = dict(_parse(signature, path))
+        """Parse the request's arguments and body, call the handler, and convert its result."""
+        arguments = dict(_parse_arguments(signature, path))
         if signature.body is bytes:
             arguments["body"] = await received()
         elif signature.body is not None:
@@ -144,13 +153,16 @@ def endpoint(handler: Callable[P, Awaitable[object]]) -> Callable[..., Awaitable
 
 
 def signature_of(view: Callable[..., object]) -> Signature | None:
-    """None for functions that are not an `endpoint`."""
-    found: Signature | None = getattr(view, "signature", None)
-    return found
+    """Return the signature that `endpoint` has attached to a view, or None if it is not an endpoint."""
+    signature: Signature | None = getattr(view, "signature", None)
+    return signature
 
 
 def routes_of(app: Quart) -> Iterator[tuple[Rule, RouteClass, Signature | None]]:
-    """The routes of the API. A test checks that all have a signature."""
+    """Yield the URL rule, route class and signature of each API route, without pages and machine routes.
+
+    A test checks that all have a signature.
+    """
     for rule in app.url_map.iter_rules():
         route = class_of(rule.rule)
         if route is None or route.page or route.plane is Plane.MACHINE:
@@ -160,6 +172,10 @@ def routes_of(app: Quart) -> Iterator[tuple[Rule, RouteClass, Signature | None]]
 
 
 def to_response(result: object) -> Response:
+    """Convert a handler's result to a JSON response with the status for its type (204 for None).
+
+    A `Response` is returned as it is.
+    """
     if isinstance(result, Response):
         return result
     status, location, view = STATUS.get(type(result), 200), None, result
@@ -173,6 +189,7 @@ def to_response(result: object) -> Response:
 
 
 def _argument(parameter: inspect.Parameter, kind: Any) -> Argument:
+    """Describe a handler's parameter: a header if annotated so, query if keyword-only, else path."""
     notes = get_args(kind)[1:] if get_origin(kind) is Annotated else ()
     for note in notes:
         if isinstance(note, Header):
@@ -181,16 +198,19 @@ def _argument(parameter: inspect.Parameter, kind: Any) -> Argument:
     return Argument(parameter.name, place, kind, parameter.default)
 
 
-def _parse(signature: Signature, path: Mapping[str, object]) -> Iterator[tuple[str, object]]:
-    """Raises `Invalid` for the first bad argument. A misspelt `dry_run` must not start a rebuild."""
-    known = [one.name for one in signature.arguments.values() if one.place == "query"]
+def _parse_arguments(signature: Signature, path: Mapping[str, object]) -> Iterator[tuple[str, object]]:
+    """Yield the name and parsed value of each path, query and header argument that the request sends.
+
+    Raises `Invalid` for the first bad, missing or unknown one. A misspelt `dry_run` must not start a rebuild.
+    """
+    known = [argument.name for argument in signature.arguments.values() if argument.place == "query"]
     for name in request.args:
         if name not in known:
             close = difflib.get_close_matches(name[:64], known, n=1)
             hint = f"did you mean {close[0]}?" if close else f"known here: {', '.join(known) or 'none'}"
             raise Invalid(f"{name[:64]!r} is not a query parameter of this URL; {hint}", name[:64])
     for name, argument in signature.arguments.items():
-        sent = _sent(argument, path)
+        sent = _sent_value(argument, path)
         # Generated clients send the default, also if it is the empty text.
         if sent not in (None, argument.default):
             try:
@@ -201,8 +221,8 @@ def _parse(signature: Signature, path: Mapping[str, object]) -> Iterator[tuple[s
             raise Invalid(f"the {argument.place} parameter {argument.name} is missing", argument.name)
 
 
-def _sent(argument: Argument, path: Mapping[str, object]) -> object:
-    """None if it was not sent."""
+def _sent_value(argument: Argument, path: Mapping[str, object]) -> object:
+    """Return an argument's raw value from the request's path, header or query, or None if it was not sent."""
     match argument.place:
         case "path":
             return path[argument.name]
@@ -215,6 +235,10 @@ def _sent(argument: Argument, path: Mapping[str, object]) -> object:
 
 
 def _whole_number(value: object, _: object) -> int:
+    """Parse a non-negative integer of up to 18 digits from a URL or header.
+
+    Raises `Invalid` for other text.
+    """
     # SQLite's integers have at least 18 digits. Quart has converted the ids in paths.
     if isinstance(value, int):
         return value
@@ -224,6 +248,7 @@ def _whole_number(value: object, _: object) -> int:
 
 
 def _boolean(value: object, _: object) -> bool:
+    """Parse `true` or `false` from a URL or header. Raises `Invalid` for anything else."""
     if value not in ("true", "false"):
         raise Invalid("must be true or false")
     return value == "true"

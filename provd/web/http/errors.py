@@ -38,9 +38,10 @@ STATUS: Mapping[type[ProvdError], int] = {
     StoreError: 503,
     ProvdError: 500,
 }
-"""The status of the most specific class applies."""
+"""The HTTP status for each class of error. That of the most specific class applies."""
 
 FOR_PROGRAMS = ("/api/", "/events", "/healthz", "/metrics")
+"""The path prefixes whose errors are problem documents instead of text."""
 
 NOTHING_HERE = (
     "provd has nothing for this machine now, and does not change it. To install it, register it in provd "
@@ -52,7 +53,10 @@ Proxmox installer shows it on the console."""
 
 
 def problem(status: int, title: str | None = None, detail: str = "", **members: object) -> Response:
-    """A problem document. Without a title, the type is "about:blank" (§4.2.1)."""
+    """Return an error response with a JSON problem document (RFC 9457). `members` are additional fields.
+
+    The title defaults to the status phrase, as for the type "about:blank" (§4.2.1).
+    """
     document: dict[str, object] = {"title": title or HTTPStatus(status).phrase, "status": status}
     if detail:
         document["detail"] = detail
@@ -60,30 +64,35 @@ def problem(status: int, title: str | None = None, detail: str = "", **members: 
 
 
 def plain(status: int, detail: str) -> Response:
-    """The same for a page, as plain text, so that text from the URL is never markup."""
+    """Return an error response for a page. It is plain text, so that text from the URL is never markup."""
     text = f"{status} {HTTPStatus(status).phrase}\n\n{detail}\n"
     return Response(text, status=status, content_type="text/plain; charset=utf-8")
 
 
 def refusal(status: int, detail: str, **members: object) -> Response:
-    """A problem document or plain text, depending on the path."""
+    """Return an error response: a problem document for the paths that programs use, else plain text."""
     if request.path.startswith(FOR_PROGRAMS):
         return problem(status, None, detail, **members)
     return plain(status, detail)
 
 
 def status_of(error: ProvdError) -> int:
+    """Return the HTTP status for an error, by its most specific class in `STATUS`."""
     return next(STATUS[kind] for kind in type(error).__mro__ if kind in STATUS)
 
 
 def install(app: Quart) -> None:
-    """Register the handlers. quart-trio finds the first matching error in exception groups."""
+    """Register the handlers that turn exceptions into error responses.
+
+    quart-trio finds the first matching error in exception groups.
+    """
     # Tests also need a 500 for bugs.
     app.config["PROPAGATE_EXCEPTIONS"] = False
-    lines = RateLimit(burst=30, seconds=2)
+    log_limit = RateLimit(burst=30, seconds=2)
 
     @app.errorhandler(ProvdError)
     async def expected_error(error: ProvdError) -> Response:
+        """Respond with the status and message of a `ProvdError`, and log it if the status is 5xx."""
         status = status_of(error)
         if status >= 500:
             log.warning("%s %s failed: %s", request.method, request.path, error)
@@ -97,7 +106,8 @@ def install(app: Quart) -> None:
 
     @app.errorhandler(MachineRefused)
     async def machine_refused(error: MachineRefused) -> Response:
-        if lines.allows(request.remote_addr):
+        """Log why a machine's request was rejected, within a rate limit, and send the uniform 404."""
+        if log_limit.allows(request.remote_addr):
             log.info(
                 "%s %s from %s got nothing: %s", request.method, request.path, request.remote_addr, error
             )
@@ -105,6 +115,7 @@ def install(app: Quart) -> None:
 
     @app.errorhandler(HTTPException)
     async def http(error: HTTPException) -> Response:
+        """Turn an HTTP error of Quart into provd's error response, with an `Allow` header for 405."""
         response = refusal(error.code or 500, error.description or "")
         if isinstance(error, MethodNotAllowed) and error.valid_methods:
             response.headers["Allow"] = ", ".join(sorted(error.valid_methods))
@@ -112,5 +123,6 @@ def install(app: Quart) -> None:
 
     @app.errorhandler(InternalServerError)
     async def unexpected_error(error: InternalServerError) -> Response:
+        """Respond to a bug with a 500 that has no details."""
         # Quart has logged the traceback. The error itself could contain secrets.
         return refusal(500, "Internal error. See provd's log.")

@@ -23,11 +23,17 @@ from provd.web.http.errors import problem
 from provd.web.json_views import View
 
 HEARTBEAT_SECONDS = 10.0
-"""Only a failing write detects a client that pipelined a second request and left. Clients also use the
-heartbeat to detect lost connections (`static/events/stream.js`)."""
+"""The seconds of silence after which a client gets a heartbeat.
+
+Only a failing write detects a client that pipelined a second request and left. Clients also use the heartbeat
+to detect lost connections (`static/events/stream.js`).
+"""
 RETRY_MILLISECONDS = 2_000
 MOST_STREAMS = 64
-"""Each event takes about 0.1 ms of the event loop per client, and DHCP uses the same loop."""
+"""The maximum number of open streams.
+
+Each event takes about 0.1 ms of the event loop per client, and DHCP uses the same loop.
+"""
 
 PROGRESS_SECONDS = 0.5
 """Seconds between two progress frames for one client."""
@@ -47,12 +53,14 @@ class Downloads:
 
 @frozen
 class Frames:
+    """A batch of encoded events, with the id of the last one."""
+
     data: bytes
     last_id: int
 
 
 def encode_history(rows: Sequence[Activity], render: Callable[[Activity], View]) -> Frames | None:
-    """None: nothing to send."""
+    """Encode activity rows as `activity` events, each with its row's id. None if there are no rows."""
     if not rows:
         return None
     return Frames(b"".join(_frame("activity", render(row), row.id) for row in rows), rows[-1].id)
@@ -60,6 +68,8 @@ def encode_history(rows: Sequence[Activity], render: Callable[[Activity], View])
 
 @frozen
 class Progress:
+    """The progress of one download, as a view and as an encoded event."""
+
     view: View
     frame: bytes
 
@@ -88,7 +98,10 @@ class Feed:
         self._progress_until: trio.Event | None = None
 
     def progress(self) -> Mapping[object, Progress]:
-        """The views of running downloads, by identity: an unchanged one is the same object."""
+        """Return the progress of each running download, by host id and name.
+
+        It is encoded again only after a change, and an unchanged download keeps the same object.
+        """
         changed = self._downloads.change_signal.next()
         if changed is not self._progress_until:
             before, self._progress, self._progress_until = self._progress, {}, changed
@@ -96,6 +109,7 @@ class Feed:
         return self._progress
 
     def _encode_progress(self, before: Mapping[object, Progress]) -> Iterator[tuple[object, Progress]]:
+        """Yield the key and encoded progress of each running download. Unchanged ones come from `before`."""
         for view in self._downloads.current():
             key = (view["host_id"], view["name"])
             known = before.get(key)
@@ -141,6 +155,7 @@ class EventStream(ResponseBody):
             self._first_frames += _frame("reset", {"newest": newest}, newest)
 
     async def __aenter__(self) -> "EventStream":
+        """Count this client as an open stream of the feed."""
         self._feed.readers += 1
         return self
 
@@ -150,13 +165,18 @@ class EventStream(ResponseBody):
         exc_value: BaseException | None,
         tb: TracebackType | None,
     ) -> None:
+        """Stop counting this client as an open stream of the feed."""
         self._feed.readers -= 1
 
     def __aiter__(self) -> AsyncIterator[bytes]:
         return self
 
     async def __anext__(self) -> bytes:
-        """The next chunk. Safe to cancel: the next call then returns the same events."""
+        """Wait for the next chunk and return it: activity, progress, a `changed` event or a heartbeat.
+
+        The stream ends once the client's credential is not valid. Safe to cancel: the next call then returns
+        the same events.
+        """
         if self._first_frames is not None:
             first_frames, self._first_frames = self._first_frames, None
             return first_frames
@@ -167,12 +187,12 @@ class EventStream(ResponseBody):
                 raise StopAsyncIteration
             if (frames := self._feed.frames_after(self._last)) is not None:
                 self._last = frames.last_id
-                return frames.data + self._changed()
+                return frames.data + self._changed_frame()
             may_send_progress = trio.current_time() >= self._next_progress_at
             if may_send_progress and (progress := self._changed_progress()):
                 self._next_progress_at = trio.current_time() + PROGRESS_SECONDS
                 return progress
-            if frame := self._changed():
+            if frame := self._changed_frame():
                 return frame
             if trio.current_time() >= beat_at:
                 return BEAT
@@ -180,8 +200,11 @@ class EventStream(ResponseBody):
             with trio.move_on_at(beat_at if may_send_progress else min(beat_at, self._next_progress_at)):
                 await (changed if may_send_progress else new_events).wait()
 
-    def _changed(self) -> bytes:
-        """One frame for all changes since the last call. The first call always has one."""
+    def _changed_frame(self) -> bytes:
+        """Return one `changed` event for all changes since the last call. The first call always has one.
+
+        Empty if nothing has changed, or if the client has not asked for these events.
+        """
         revision = self._feed.change_signal.count
         if not self._changes or revision == self._sent_revision:
             return b""
@@ -189,23 +212,25 @@ class EventStream(ResponseBody):
         return _frame("changed", {"revision": revision})
 
     def _changed_progress(self) -> bytes:
-        """A frame for each download that has changed since the last call."""
+        """Return a `progress` event for each download that has changed or ended since the last call."""
         shown, running = self._sent_progress, self._feed.progress()
         if running is shown:
             return b""
         self._sent_progress = running
-        over = [
-            _frame("progress", {**it.view, "running": False})
-            for key, it in shown.items()
+        ended = [
+            _frame("progress", {**progress.view, "running": False})
+            for key, progress in shown.items()
             if key not in running
         ]
-        return b"".join([*over, *(it.frame for key, it in running.items() if shown.get(key) is not it)])
+        return b"".join(
+            [*ended, *(progress.frame for key, progress in running.items() if shown.get(key) is not progress)]
+        )
 
 
 def event_response(
     feed: Feed, last_id: int | None, *, still_valid: Callable[[], bool] = lambda: True, changes: bool = False
 ) -> Response:
-    """The response to `GET /events`, or a 503 if there are too many clients.
+    """Return the streaming response to `GET /events`, or a 503 if there are too many clients.
 
     `still_valid` is called before each chunk. The stream ends if it returns False, for example after a
     sign-out.
@@ -225,7 +250,10 @@ def event_response(
 
 
 def parse_event_id(text: str | None) -> int | None:
-    """An invalid id becomes `UNKNOWN`, because an unnecessary reload is better than a missing event."""
+    """Parse the id of the last event that a client has. None if it has sent none.
+
+    An invalid id becomes `UNKNOWN`, because an unnecessary reload is better than a missing event.
+    """
     if text is None:
         return None
     # SQLite's integers have at least 18 digits.
@@ -233,6 +261,7 @@ def parse_event_id(text: str | None) -> int | None:
 
 
 def _frame(event: str, data: View, id: int | None = None) -> bytes:
+    """Encode one server-sent event with JSON data and an optional id."""
     # ASCII JSON has neither line breaks nor lone surrogates, so text from machines cannot break a frame.
     text = json.dumps(data, separators=(",", ":"))
     number = f"id: {id}\n" if id is not None else ""

@@ -28,6 +28,7 @@ FIRST_LINK_LIVES = timedelta(days=1)
 
 
 async def accept_environment_token(fleet: Fleet, environ: Mapping[str, str]) -> None:
+    """Accept `PROVD_API_TOKEN` as an admin token, or delete its stored token if the variable is not set."""
     if (token := environ.get(API_TOKEN_VARIABLE)) is not None:
         await auth.accept_token(fleet, auth.ENVIRONMENT, Secret(token))
     else:
@@ -35,7 +36,11 @@ async def accept_environment_token(fleet: Fleet, environ: Mapping[str, str]) -> 
 
 
 async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection) -> None:
-    """provisioning.yaml can name another cluster at each start."""
+    """Bind the account roles to the configured cluster, and remove those of a previous cluster.
+
+    provisioning.yaml can name another cluster at each start. Nothing changes if the roles already belong to
+    the configured certificate.
+    """
     fingerprint = connection.section.join_fingerprint
     # At the first start after an upgrade, the configured certificate can be one that a rebuild has replaced.
     known = () if fleet.store.read(accounts.certificates) else connection.remembered()
@@ -43,7 +48,7 @@ async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection)
     def work(change: Change) -> None:
         lost = [name for name in accounts.roles(change.db) if name != ROOT]
         accounts.follow_cluster(change.db, fingerprint)
-        accounts.add_certificates(change.db, [one.fingerprint for one in known])
+        accounts.add_certificates(change.db, [node.fingerprint for node in known])
         if lost:
             message = (
                 f"removed the roles of {', '.join(lost)}: the configuration no longer names their cluster"
@@ -55,7 +60,10 @@ async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection)
 
 
 async def log_sign_in_links(config: Config, store: Store) -> None:
-    """Log a link now and every day, until somebody has signed in."""
+    """Log a new sign-in link at once and every day, until somebody has signed in.
+
+    With authentication off, it only logs a warning.
+    """
     if not config.server.auth:
         log.warning("server.auth is off: anyone who can reach this port can erase every host")
         return

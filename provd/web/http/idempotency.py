@@ -30,7 +30,7 @@ HEADER = "Idempotency-Key"
 LONGEST_KEY = 200
 MOST_RESPONSES = 1_000
 SECONDS_TO_FINISH = 20
-"""After the client has disconnected, or provd stops."""
+"""How long a request may continue after its client has disconnected, or provd stops."""
 
 View = Callable[..., Awaitable[Response]]
 
@@ -44,13 +44,17 @@ class Answer:
     body: bytes
 
     def repeat(self) -> Response:
+        """Return a new response with the saved content and the header `Idempotent-Replayed`."""
         response = Response(self.body, status=self.status, headers=dict(self.headers))
         response.headers["Idempotent-Replayed"] = "true"
         return response
 
 
 def install(app: Quart, store: Store, seal: Seal) -> None:
-    """For all POST endpoints that need a sign-in. Call it after their registration."""
+    """Make all POST endpoints that need a sign-in honor `Idempotency-Key`.
+
+    Call it after they are registered.
+    """
     keys = Keys(store, seal)
     for rule, route, _ in routes_of(app):
         if "POST" in (rule.methods or ()) and route.plane is Plane.OPERATOR:
@@ -59,6 +63,8 @@ def install(app: Quart, store: Store, seal: Seal) -> None:
 
 
 class Keys:
+    """Tracks idempotency keys: which are in progress, and the responses to replay for those that are done."""
+
     def __init__(self, store: Store, seal: Seal) -> None:
         self._store = store
         self._seal = seal
@@ -66,8 +72,14 @@ class Keys:
         self._busy: dict[str, trio.Event] = {}
 
     def once(self, view: View) -> View:
+        """Wrap `view` so that it runs only once for each user and `Idempotency-Key`.
+
+        A repetition gets the saved response. Requests without the header run as usual.
+        """
+
         @wraps(view)
         async def respond(**path: object) -> Response:
+            """Run the view, or replay its response if the user has sent this `Idempotency-Key` before."""
             sent = request.headers.get(HEADER)
             if sent is None:
                 return await view(**path)
@@ -78,18 +90,21 @@ class Keys:
         return respond
 
     async def _respond(self, key: str, view: View) -> Response:
-        """Requests with the same key wait for each other."""
+        """Run `view` if `key` is new, else replay the saved response. Requests with one key wait in turn.
+
+        Raises `Invalid` if the key was used for another request, and `Conflict` if the response is lost.
+        """
         while (busy := self._busy.get(key)) is not None:
             await busy.wait()
         self._busy[key] = done = trio.Event()
         try:
             plain = digest(request.method, request.full_path, (await received()).hex())
             # The body can have a password. Without the sealing key, a backup must not help to guess it.
-            this = self._seal.token(f"idempotency_keys/{plain}").reveal()
-            earlier = await self._store.write(lambda db: idempotency_keys.claim(db, key, this, now()))
+            fingerprint = self._seal.token(f"idempotency_keys/{plain}").reveal()
+            earlier = await self._store.write(lambda db: idempotency_keys.claim(db, key, fingerprint, now()))
             if earlier is None:
                 return await self._execute(key, view)
-            if earlier and earlier != this:
+            if earlier and earlier != fingerprint:
                 raise Invalid("this key was used for another request: each request needs its own", HEADER)
             if key in self._answers:
                 return self._answers[key].repeat()
@@ -102,9 +117,13 @@ class Keys:
             done.set()
 
     async def _execute(self, key: str, view: View) -> Response:
+        """Run `view`, and save its response for `key`, or release the key if the request is refused.
+
+        If the client disconnects or provd stops, the view still has `SECONDS_TO_FINISH`.
+        """
         shielded = trio.CancelScope(shield=True)
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(_limit, shielded)
+            nursery.start_soon(_set_deadline_on_cancel, shielded)
             with shielded:
                 try:
                     response = await view()
@@ -113,24 +132,27 @@ class Keys:
                         await self._release(key)
                     raise
                 if response.status_code < 400:
-                    self._keep(key, response.status_code, response.headers, await response.get_data(False))
+                    self._save_response(
+                        key, response.status_code, response.headers, await response.get_data(False)
+                    )
                 else:
                     await self._release(key)
             nursery.cancel_scope.cancel()
         return response
 
-    def _keep(self, key: str, status: int, headers: Headers, body: bytes) -> None:
+    def _save_response(self, key: str, status: int, headers: Headers, body: bytes) -> None:
+        """Save a response in memory for replay, and drop the oldest beyond `MOST_RESPONSES`."""
         self._answers[key] = Answer(status, tuple(headers.items()), body)
         if len(self._answers) > MOST_RESPONSES:
             self._answers.popitem(last=False)
 
     async def _release(self, key: str) -> None:
-        """After an error. Nothing has changed, so the same request can be tried again."""
+        """Forget `key` after an error. Nothing has changed, so the same request can be tried again."""
         await self._store.write(lambda db: idempotency_keys.release(db, key))
 
 
-async def _limit(scope: trio.CancelScope) -> None:
-    """End the shielded `scope` some time after the cancellation of this task."""
+async def _set_deadline_on_cancel(scope: trio.CancelScope) -> None:
+    """Wait until this task is cancelled, then give the shielded `scope` `SECONDS_TO_FINISH` to end."""
     try:
         await trio.sleep_forever()
     finally:
@@ -138,4 +160,5 @@ async def _limit(scope: trio.CancelScope) -> None:
 
 
 def digest(*texts: str) -> str:
+    """Return the SHA-256 of the texts, joined by NUL, in hex."""
     return hashlib.sha256("\0".join(texts).encode()).hexdigest()

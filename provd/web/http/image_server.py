@@ -32,7 +32,9 @@ log = logging.getLogger("provd.web.http.image_server")
 Address = tuple[str, int]
 
 MOST_CONNECTIONS = 512
-"""A machine downloads one file at a time, but that takes minutes: more than a whole fleet."""
+"""The connection limit: more than a whole fleet, because a machine downloads one file at a time, but that
+takes minutes.
+"""
 
 LARGEST_HEADERS = 8 * 1024
 RECEIVE_BYTES = 8 * 1024
@@ -48,8 +50,10 @@ READERS = 8
 
 
 class Library(Protocol):
+    """The source of the files that the server sends."""
+
     def find(self, token: str, name: str) -> Served | None:
-        """None: there is no such file. Raises `BadImage` if it cannot be read now."""
+        """Return the file for a token and name, or None. Raises `BadImage` if it cannot be read now."""
 
 
 async def serve(
@@ -110,6 +114,8 @@ def closing_now(stream: trio.SocketStream) -> Iterator[None]:
 
 
 class Connection:
+    """One client connection of the image server, which can carry several requests."""
+
     def __init__(self, image_server: ImageServer, sock: trio.socket.SocketType, slot: Slot) -> None:
         self._image_server = image_server
         self._sock = sock
@@ -124,7 +130,7 @@ class Connection:
     async def run(self) -> None:
         """Serve requests until one side closes the connection. Raises `OSError` if the client is gone."""
         while (request := await self._next_request()) is not None:
-            reply = request if isinstance(request, Reply) else self._decide(request)
+            reply = request if isinstance(request, Reply) else self._reply_for(request)
             if reply.last:
                 await trio.sleep(REFUSAL_SECONDS)
             await self._send(reply)
@@ -134,7 +140,10 @@ class Connection:
             self._http.start_next_cycle()
 
     async def _next_request(self) -> h11.Request | Reply | None:
-        """A request, or the error response for invalid data; None at the end of the connection."""
+        """Read the next request, or return the error reply for one that is invalid, too slow or no GET/HEAD.
+
+        None if the client has closed the connection or stays idle.
+        """
         began = bool(self._http.trailing_data[0])
         request: h11.Request | None = None
         with trio.move_on_after(IDLE_SECONDS):
@@ -159,38 +168,43 @@ class Connection:
                 return refusal(exc.error_status_hint)
         return refusal(408) if began else None
 
-    def _decide(self, request: h11.Request) -> Reply:
+    def _reply_for(self, request: h11.Request) -> Reply:
+        """Look up the requested file, and return the reply: 404 if it is unknown, 500 if it is unreadable."""
         wanted = parse_target(request.target)
         if wanted is None:
             return refusal(404)
         try:
             served = self._image_server.library.find(*wanted)
         except BadImage as exc:
-            self._complain(exc)
+            self._log_bad_image(exc)
             return refusal(500)
         return reply_to(request, served) if served is not None else refusal(404)
 
     async def _send(self, reply: Reply) -> None:
-        """Raises `OSError` if the response could not be sent completely."""
+        """Send a reply with its file content, and track that as a download.
+
+        Raises `OSError` if the response could not be sent completely.
+        """
         with ExitStack() as files:
             content, progress = reply.content, None
             try:
                 parts = open_parts(content.parts(), files) if content is not None else []
             except BadImage as exc:
-                self._complain(exc)
+                self._log_bad_image(exc)
                 reply, content, parts = refusal(500), None, []
             if content is not None:
-                download = self._begin(content)
+                download = self._begin_download(content)
                 files.callback(download.end)
                 progress = partial(self._advance, download)
             sender = Sender(self._sock, self._image_server.disk, progress)
             try:
                 await sender.send(self._head(reply), parts)
             except BadImage as exc:
-                self._complain(exc)
+                self._log_bad_image(exc)
                 raise CutOff from exc
 
-    def _begin(self, content: Content) -> Download:
+    def _begin_download(self, content: Content) -> Download:
+        """Register a download of `content` by this client, so that its progress is shown."""
         served = content.served
         return self._image_server.downloads.begin(
             served.host_id,
@@ -203,11 +217,15 @@ class Connection:
         )
 
     def _advance(self, download: Download, count: int) -> None:
+        """Add `count` sent bytes to the download's progress, and mark the connection as recently active."""
         self._slot.waits_since = trio.current_time()
         download.advance(count)
 
     def _head(self, reply: Reply) -> bytes:
-        """Build the status line and headers. h11 only counts the content."""
+        """Return the reply's status line and headers as bytes, and tell h11 that the response is complete.
+
+        h11 only counts the content.
+        """
         headers = [("Date", formatdate(usegmt=True)), *reply.headers]
         if reply.length is not None:
             headers.append(("Content-Length", str(reply.length)))
@@ -221,12 +239,15 @@ class Connection:
         self._http.send(h11.EndOfMessage())
         return head
 
-    def _complain(self, exc: BadImage) -> None:
+    def _log_bad_image(self, exc: BadImage) -> None:
+        """Log a warning that an installer file could not be served to this client."""
         log.warning("could not serve an installer file to %s: %s", self._address, exc)
 
     async def _linger(self) -> None:
-        """Read the rest of the request, because closing a socket with unread data causes a reset, which
-        could overtake the response (RFC 9112 §9.6)."""
+        """Close the sending side, and discard what the client still sends, for at most `LINGER_SECONDS`.
+
+        Closing a socket with unread data causes a reset, which could overtake the response (RFC 9112 §9.6).
+        """
         with trio.move_on_after(LINGER_SECONDS):
             self._sock.shutdown(socket.SHUT_WR)
             while await self._sock.recv(RECEIVE_BYTES):

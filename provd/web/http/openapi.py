@@ -32,6 +32,7 @@ from provd.web.http.request_security import BYTES, SAFE_METHODS, Body, Plane, Ro
 Schema = dict[str, Any]
 
 PLACEHOLDER = re.compile(r"<(?:(?P<converter>\w+)(?:\((?P<values>[^)]*)\))?:)?(?P<name>\w+)>")
+"""A placeholder in a URL rule, such as `<id:host_id>`."""
 
 API_NAMES: Mapping[str, str] = {
     "ManualLogin": "Onto",
@@ -96,6 +97,7 @@ IDEMPOTENCY_KEY: Schema = {
 
 
 def document(app: Quart, version: str) -> Schema:
+    """Return the OpenAPI 3.1 document that describes all API endpoints of `app`."""
     schemas = Schemas()
     paths: dict[str, Schema] = {}
     for rule, route, signature in routes_of(app):
@@ -133,39 +135,46 @@ def document(app: Quart, version: str) -> Schema:
 
 
 def api_name(python_name: str) -> str:
+    """Return the released API name of a class or handler: its entry in `API_NAMES`, else its own name."""
     return API_NAMES.get(python_name, python_name)
 
 
 def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, schemas: "Schemas") -> Schema:
+    """Return the OpenAPI operation for one method of a route: summary, role, parameters, body, responses."""
     summary, _, description = signature.doc.partition("\n\n")
-    found: Schema = {
+    spec: Schema = {
         "operationId": api_name(rule.endpoint.rpartition(".")[2]),
         "tags": [tag_of(rule.rule)],
         "summary": " ".join(summary.split()).removesuffix("."),
     }
     if summary.startswith("Deprecated"):
-        found["deprecated"] = True
+        spec["deprecated"] = True
     if description:
-        found["description"] = description
+        spec["description"] = description
     role = route.read if method in SAFE_METHODS else route.write
-    found["security"] = [{"token": [role]}] if route.plane is Plane.OPERATOR else []
+    spec["security"] = [{"token": [role]}] if route.plane is Plane.OPERATOR else []
     converters = {match["name"]: match for match in PLACEHOLDER.finditer(rule.rule)}
-    found["parameters"] = [
-        parameter(one, converters.get(one.name), schemas) for one in signature.arguments.values()
+    spec["parameters"] = [
+        parameter(argument, converters.get(argument.name), schemas)
+        for argument in signature.arguments.values()
     ]
     if method == "POST" and route.plane is Plane.OPERATOR:
-        found["parameters"].append(IDEMPOTENCY_KEY)
+        spec["parameters"].append(IDEMPOTENCY_KEY)
     if signature.body is bytes:
-        found["requestBody"] = {"required": True, "content": raw_content(Body.CHUNK.names)}
+        spec["requestBody"] = {"required": True, "content": raw_content(Body.CHUNK.names)}
     elif signature.body is not None:
-        required = any(one.default is attrs.NOTHING for one in attrs.fields(signature.body))
+        required = any(field.default is attrs.NOTHING for field in attrs.fields(signature.body))
         content = {Body.JSON: {"schema": schemas.of(signature.body)}}
-        found["requestBody"] = {"required": required, "content": content}
-    found["responses"] = responses(signature.returns, schemas)
-    return found
+        spec["requestBody"] = {"required": required, "content": content}
+    spec["responses"] = responses(signature.returns, schemas)
+    return spec
 
 
 def parameter(argument: Argument, converter: re.Match[str] | None, schemas: "Schemas") -> Schema:
+    """Return the OpenAPI parameter for an argument.
+
+    `converter` is its placeholder in the URL rule, if any.
+    """
     schema = without_null(schemas.of(argument.kind))
     if converter is not None and converter["converter"] == "id":
         schema = {"type": "integer", "minimum": 1, "maximum": 2**53}
@@ -173,14 +182,17 @@ def parameter(argument: Argument, converter: re.Match[str] | None, schemas: "Sch
         schema = {"type": "string", "enum": converter["values"].split(",")}
     if argument.default not in (REQUIRED, None, ()):
         schema = {**schema, "default": argument.default}
-    found = {"name": argument.name, "in": argument.place, "schema": schema}
+    spec = {"name": argument.name, "in": argument.place, "schema": schema}
     if description := schema.pop("description", ""):
-        found["description"] = description
-    return found | ({"required": True} if argument.default is REQUIRED else {})
+        spec["description"] = description
+    return spec | ({"required": True} if argument.default is REQUIRED else {})
 
 
 def without_null(schema: Schema) -> Schema:
-    """URLs and headers have no null: a parameter is sent or not."""
+    """Return `schema` without its null alternative.
+
+    URLs and headers have none: a parameter is sent or not.
+    """
     match schema:
         case {"type": [kind, "null"]}:
             return {**schema, "type": kind}
@@ -190,29 +202,34 @@ def without_null(schema: Schema) -> Schema:
 
 
 def responses(returns: Any, schemas: "Schemas") -> Schema:
-    found: Schema = {}
+    """Return the OpenAPI responses by status for a handler's return type, with errors as the default."""
+    by_status: Schema = {}
     for kind in get_args(returns) if is_union(returns) else (returns,):
         status = STATUS.get(get_origin(kind) or kind, 200)
         media = [note.type for note in get_args(kind)[1:] if isinstance(note, Media)]
         if media:
             media += [] if is_text(media) else [BYTES]
-            found["200"] = {"description": "OK", "content": raw_content(media)}
+            by_status["200"] = {"description": "OK", "content": raw_content(media)}
         elif kind is NoneType:
-            found["204"] = {"description": "Done."}
+            by_status["204"] = {"description": "Done."}
         elif kind is not Response:
             view = get_args(kind)[0] if status != 200 else kind
             content = {"application/json": {"schema": schemas.of(view)}}
-            found[str(status)] = {"description": DESCRIPTIONS[status], "content": content}
-    return found | {"default": {"$ref": "#/components/responses/Problem"}}
+            by_status[str(status)] = {"description": DESCRIPTIONS[status], "content": content}
+    return by_status | {"default": {"$ref": "#/components/responses/Problem"}}
 
 
 def raw_content(media: Sequence[str]) -> Schema:
-    """Of a body that is not JSON. Generators of clients skip a body without a schema."""
+    """Return the OpenAPI `content` for a body that is not JSON: a text or binary string per media type.
+
+    Generators of clients skip a body without a schema.
+    """
     schema = {"type": "string"} if is_text(media) else {"type": "string", "format": "binary"}
-    return {one: {"schema": schema} for one in media}
+    return {name: {"schema": schema} for name in media}
 
 
 def is_text(media: Sequence[str]) -> bool:
+    """Whether the first of the media types is `text/…`."""
     return media[0].startswith("text/")
 
 
@@ -230,22 +247,27 @@ TAGS = {
     "events": "activity",
     "sightings": "machines",
 }
-"""The groups of small subjects, by the first word of the path. Others have their own."""
+"""The tags that group small subjects, by the first word of the path. Others have their own."""
 
 
 def tag_of(rule: str) -> str:
+    """Return the OpenAPI tag under which a route is listed, from the first word of its path after `/api/`."""
     word = re.split(r"[/.]", rule.removeprefix("/api/").strip("/"))[0]
     return TAGS.get(word, word.replace("-", " "))
 
 
 class Schemas:
-    """Schemas of Python types. Those of classes go to `components`."""
+    """Converts Python types to JSON schemas, and collects those of classes in `components`."""
 
     def __init__(self) -> None:
         self.components: dict[str, Schema] = {}
         self._kinds: dict[str, object] = {}
 
     def of(self, kind: Any) -> Schema:
+        """Return the JSON schema of a Python type; for a class, a `$ref`.
+
+        Raises `TypeError` if it has none.
+        """
         if kind in SIMPLE:
             return dict(SIMPLE[kind])
         if hasattr(kind, "__supertype__"):  # a NewType
@@ -253,7 +275,7 @@ class Schemas:
         if get_origin(kind) is Annotated:
             return self._annotated(kind)
         if is_union(kind):
-            return self._union([self.of(one) for one in get_args(kind)])
+            return self._union([self.of(option) for option in get_args(kind)])
         if is_list(kind) or get_origin(kind) in (list, Sequence):
             return {"type": "array", "items": self.of(get_args(kind)[0])}
         if get_origin(kind) is Mapping:
@@ -261,13 +283,17 @@ class Schemas:
         if get_origin(kind) is Literal:
             return {"type": "string", "enum": list(get_args(kind))}
         if isinstance(kind, type) and issubclass(kind, StrEnum):
-            return {"type": "string", "enum": [one.value for one in kind]}
+            return {"type": "string", "enum": [choice.value for choice in kind]}
         if attrs.has(kind) or is_typeddict(kind):
             return self._component(kind)
         raise TypeError(f"{kind} has no schema")
 
     def _annotated(self, kind: Any) -> Schema:
-        """The notes are parsers, classes that describe the value better, and descriptions."""
+        """Return the JSON schema of an `Annotated` type.
+
+        A class among its notes replaces the type, as does the input type of a parser. A text becomes the
+        description.
+        """
         inner, *notes = get_args(kind)
         for note in notes:
             if isinstance(note, type):
@@ -280,12 +306,17 @@ class Schemas:
                 schema["description"] = note
         return schema
 
-    def _union(self, found: Sequence[Schema]) -> Schema:
-        if all(set(one) == {"type"} for one in found):
-            return {"type": [one["type"] for one in found]}
-        return {"anyOf": list(found)}
+    def _union(self, options: Sequence[Schema]) -> Schema:
+        """Return the schema that accepts any of these: a list of types if all are plain, else `anyOf`."""
+        if all(set(option) == {"type"} for option in options):
+            return {"type": [option["type"] for option in options]}
+        return {"anyOf": list(options)}
 
     def _component(self, kind: Any) -> Schema:
+        """Add the schema of a class to `components` if it is new, and return a `$ref` to it.
+
+        Raises `TypeError` if two classes have the same name in the API.
+        """
         name = api_name(kind.__name__.removesuffix("View"))
         reference = {"$ref": f"#/components/schemas/{name}"}
         if self._kinds.setdefault(name, kind) is not kind:
@@ -296,21 +327,26 @@ class Schemas:
         return reference
 
     def _typed_dict(self, kind: Any) -> Schema:
+        """Return the object schema of a TypedDict, with its required keys."""
         fields = get_type_hints(kind, include_extras=True)
         schema = self._object(kind, fields)
         return schema | {"required": sorted(kind.__required_keys__)}
 
     def _class(self, kind: Any) -> Schema:
+        """Return the object schema of an attrs class: no other keys, and fields without a default are
+        required.
+        """
         kinds = get_type_hints(kind, include_extras=True)
         if kind is HostOptions:
             kinds |= {name: accepted | None for name, accepted in OPTION_TYPES.items()}
-        fields = {key: kinds[one.name] for one in attrs.fields(kind) if (key := key_of(one))}
+        fields = {key: kinds[field.name] for field in attrs.fields(kind) if (key := key_of(field))}
         schema = self._object(kind, fields) | {"additionalProperties": False}
-        if required := [key_of(one) for one in attrs.fields(kind) if one.default is attrs.NOTHING]:
+        if required := [key_of(field) for field in attrs.fields(kind) if field.default is attrs.NOTHING]:
             schema["required"] = required
         return schema
 
     def _object(self, kind: Any, fields: Mapping[str, Any]) -> Schema:
+        """Return an object schema with `fields` as properties, described by their docstrings in `kind`."""
         docs = field_docs(kind)
         properties = {
             name: self.of(accepted) | ({"description": docs[name]} if name in docs else {})
@@ -325,15 +361,18 @@ def is_union(kind: Any) -> bool:
 
 @cache
 def field_docs(kind: type[Any]) -> Mapping[str, str]:
-    """The docstrings after the fields of a class. Python does not keep them, nor the bases of a TypedDict."""
+    """Return the docstrings of a class's fields by name, read from its source and its TypedDict bases.
+
+    Python keeps neither these docstrings nor the bases of a TypedDict.
+    """
     docs: dict[str, str] = {}
-    found = classes(kind.__module__)[kind.__name__]
-    for base in found.bases:
+    definition = classes(kind.__module__)[kind.__name__]
+    for base in definition.bases:
         if isinstance(base, ast.Name) and is_typeddict(
             parent := getattr(sys.modules[kind.__module__], base.id, None)
         ):
             docs |= field_docs(parent)
-    for before, after in pairwise(found.body):
+    for before, after in pairwise(definition.body):
         match before, after:
             case ast.AnnAssign(target=ast.Name(id=name)), ast.Expr(value=ast.Constant(value=str() as text)):
                 docs[name] = " ".join(text.split())
@@ -342,5 +381,6 @@ def field_docs(kind: type[Any]) -> Mapping[str, str]:
 
 @cache
 def classes(module: str) -> Mapping[str, ast.ClassDef]:
+    """Parse the source of a module, and return its top-level class definitions by name."""
     tree = ast.parse(inspect.getsource(sys.modules[module]))
-    return {found.name: found for found in tree.body if isinstance(found, ast.ClassDef)}
+    return {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}

@@ -20,7 +20,10 @@ from provd.domain.text.untrusted_json import parse_json
 T = TypeVar("T")
 
 NOT_GIVEN: input_parser.Values = (None, "")
-"""An empty list is not in here: it means "none", even if the default is "all"."""
+"""The values that count as a field that is left out.
+
+An empty list is not among them: it means "none", even if the default is "all".
+"""
 
 OPTION_TYPES: Mapping[str, Any] = {
     "filesystem": Filesystem,
@@ -67,13 +70,13 @@ class MachineRequest:
 
 
 async def received() -> bytes:
-    """The body of this request. `request_security` has checked its size."""
+    """Return the body of the current request. `request_security` has checked its size."""
     body = await request.get_data(cache=True, as_text=False, parse_form_data=False)
     return body if isinstance(body, bytes) else body.encode()
 
 
 def parse_body(kind: type[T], body: bytes) -> T:
-    """Raises `BadDocument` for invalid JSON, and `Invalid` for invalid fields."""
+    """Parse a JSON body into `kind`. Raises `BadDocument` for bad JSON, and `Invalid` for bad fields."""
     try:
         return input_parser.parse(kind, parse_json(body.removeprefix(BOM_UTF8)), PARSER)
     except InputErrors as exc:
@@ -83,6 +86,7 @@ def parse_body(kind: type[T], body: bytes) -> T:
 
 
 def _options_hook(kind: type[HostOptions], parser: cattrs.Converter) -> Any:
+    """Return the cattrs hook that parses `HostOptions`, with the stricter field types in `OPTION_TYPES`."""
     types = {
         name: override(struct_hook=parser.get_structure_hook(accepted))
         for name, accepted in OPTION_TYPES.items()

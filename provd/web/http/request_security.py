@@ -39,7 +39,7 @@ BODY_SECONDS = 20
 """Time limit for the whole body."""
 LARGEST_BODY = 1024 * KIB
 RETRY_AFTER = {"Retry-After": "10"}
-"""Seconds. iPXE and curl repeat the request after that time."""
+"""The header for status 429, in seconds. iPXE and curl repeat the request after that time."""
 SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 
 HEADERS = {
@@ -54,6 +54,7 @@ HEADERS = {
     "Cross-Origin-Opener-Policy": "same-origin",
     "Cross-Origin-Resource-Policy": "same-origin",
 }
+"""The security headers of every response."""
 
 
 MISDIRECTED = """\
@@ -70,11 +71,14 @@ Too many requests without signing in. Try again later.
 
 
 class Plane(StrEnum):
+    """Who a route is for, which decides how its requests are authenticated."""
+
     MACHINE = "machine"
     """Firmware, installers and first-boot scripts: no cookie, no API token, and no Origin."""
     OPERATOR = "operator"
+    """People and programs that need a session or an API token."""
     PUBLIC = "public"
-    """The sign-in page and its static files."""
+    """Anyone: the sign-in page and its static files, `/healthz`, and requests of `provd login`."""
 
 
 BYTES = "application/octet-stream"
@@ -91,11 +95,14 @@ class Body(StrEnum):
 
     @property
     def names(self) -> tuple[str, ...]:
+        """The media types that are accepted for this kind of body. A chunk can also be sent as `BYTES`."""
         return (self, BYTES) if self is Body.CHUNK else (self,)
 
 
 @frozen
 class RouteClass:
+    """The access rules for a group of routes: who may call them, and with which body."""
+
     rules: str
     """A pattern for complete URL rules, in which each <placeholder> is written as {}."""
     plane: Plane
@@ -106,9 +113,9 @@ class RouteClass:
     write: Role = Role.OPERATE
     """The role for all other requests of operators."""
     page: bool = False
-    """People open it in a browser. Without a session or HTTPS they are redirected."""
+    """Whether people open it in a browser. Without a session or HTTPS they are redirected."""
     secrets: bool = False
-    """Its pages and documents can contain secrets, so they are not compressed."""
+    """Whether its pages and documents can contain secrets. They are then not compressed."""
 
 
 ROUTES = (
@@ -167,7 +174,7 @@ ROUTES = (
         page=True,
     ),
 )
-"""The first match applies."""
+"""The classes of all routes. The first match applies."""
 
 
 @frozen(kw_only=True)
@@ -183,10 +190,10 @@ class SecurityConfig:
 
 
 def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLogin | None = None) -> None:
-    """Add these checks to all routes of `app`, and the sign-in pages. `cluster` checks passwords.
+    """Add the request checks, the security headers and the sign-in pages to `app`.
 
-    Handlers get `g.actor` (the user, for the activity log), `g.visitor`, `g.auth_off`, and `g.still_valid`
-    for long responses. The body has been read and its size checked.
+    `cluster` checks passwords. Handlers get `g.actor` (the user, for the activity log), `g.visitor`,
+    `g.auth_off`, and `g.still_valid` for long responses. The body has been read and its size checked.
     """
     app.config["BODY_TIMEOUT"] = BODY_SECONDS
     app.config["MAX_CONTENT_LENGTH"] = LARGEST_BODY
@@ -203,6 +210,10 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLo
 
     @app.before_request
     async def before() -> ResponseReturnValue | None:
+        """Authenticate a request, and check its route class, HTTPS, role, origin and body.
+
+        Returns the refusal or redirect, or None if the handler may run.
+        """
         route = class_of(request.url_rule.rule if request.url_rule is not None else "")
         credentials = request.headers.get("Authorization"), request.cookies.get(COOKIE)
         visitor: Actor | None = None
@@ -249,6 +260,7 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLo
 
     @app.after_request
     async def after(response: Response) -> Response:
+        """Add the security headers, and forbid caching of all but public routes other than `/sign-in`."""
         response.headers.update(HEADERS)
         route: RouteClass | None = g.get("route")
         if route is None or route.plane is not Plane.PUBLIC or request.path == "/sign-in":
@@ -259,15 +271,18 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLo
 
 
 def unclassified(app: Quart) -> list[str]:
-    """The routes without a class, which are closed by mistake. A test checks that there are none."""
+    """Return the URL rules without a class, which are closed by mistake.
+
+    A test checks that there are none.
+    """
     return [rule.rule for rule in app.url_map.iter_rules() if class_of(rule.rule) is None]
 
 
 def fixed_response(status: int, text: str, headers: dict[str, str]) -> App:
-    """An app that always sends this text, without Quart."""
+    """Return an ASGI app that always responds with this status and plain text, without Quart."""
     body = text.encode()
-    about = {"Content-Type": "text/plain; charset=utf-8", "Content-Length": str(len(body))}
-    raw = [(name.lower().encode(), value.encode()) for name, value in (HEADERS | about | headers).items()]
+    content = {"Content-Type": "text/plain; charset=utf-8", "Content-Length": str(len(body))}
+    raw = [(name.lower().encode(), value.encode()) for name, value in (HEADERS | content | headers).items()]
 
     async def respond(_: Scope, __: ASGIReceiveCallable, send: ASGISendCallable) -> None:
         await send({"type": "http.response.start", "status": status, "headers": raw})
@@ -280,30 +295,31 @@ def fixed_response(status: int, text: str, headers: dict[str, str]) -> App:
 
 
 ADDRESS = re.compile(rb"[0-9.]+|\[[0-9a-f:.]+\]")
-"""Browsers never resolve such a name (WHATWG URL, "ends in a number")."""
+"""An IP address in a Host header. Browsers never resolve such a name (WHATWG URL, "ends in a number")."""
 
 
 def allowed_names(hosts: Collection[str]) -> frozenset[bytes]:
-    """Accepted names without ports."""
+    """Return the names that a Host header may have: `hosts` in lower case without ports, and `localhost`."""
     return frozenset({*(name_of(host.encode()) for host in hosts), b"localhost"})
 
 
 def name_of(host: bytes) -> bytes:
+    """Return the value of a Host header in lower case and without its port."""
     return re.sub(rb":[0-9]{0,5}\Z", b"", host.lower())
 
 
 def check_host_header(app: App, allowed: frozenset[bytes]) -> App:
-    """Accept only requests with exactly one Host header that has one of our names, or an address; 421 for
-    others.
+    """Wrap `app` so that a request gets 421 unless its only Host header is an allowed name or an address.
 
-    This prevents DNS rebinding: another website can resolve its name to our address, but not use our name.
-    An address needs no resolving. Firmware uses it, and people do if `public_url` is wrong.
-    Ports are ignored, because UEFI HTTP boot omits them and port forwarding changes them. The comparison uses
-    bytes, so nothing needs decoding.
+    This prevents DNS rebinding: another website can resolve its name to our address, but not use our name. An
+    address needs no resolving. Firmware uses it, and people do if `public_url` is wrong. Ports are ignored,
+    because UEFI HTTP boot omits them and port forwarding changes them. The comparison uses bytes, so nothing
+    needs decoding.
     """
     refuse = fixed_response(421, MISDIRECTED, {})
 
     async def gate(scope: Scope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
+        """Pass a request to `app` if its only Host header is an allowed name or an address, else send 421."""
         if scope["type"] == "http":
             hosts = [value for name, value in scope["headers"] if name == b"host"]
             if len(hosts) != 1 or not ((name := name_of(hosts[0])) in allowed or ADDRESS.fullmatch(name)):
@@ -318,12 +334,14 @@ def check_host_header(app: App, allowed: frozenset[bytes]) -> App:
 
 
 def behind_proxies(app: App, trusted: Collection[str]) -> App:
-    """For requests from trusted proxies, use the client's address and scheme from X-Forwarded-For and -Proto.
+    """Wrap `app` so that requests from trusted proxies get the address and scheme of the real client.
 
-    Only the last address counts, because clients can send the header too and proxies append to it.
+    They come from X-Forwarded-For and -Proto. Only the last address counts, because clients can send the
+    header too and proxies append to it.
     """
 
     async def gate(scope: Scope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
+        """Pass a request to `app`, with the forwarded address and scheme if a trusted proxy has sent it."""
         if scope["type"] == "http" and (proxy := scope.get("client")) and proxy[0] in trusted:
             headers = dict(scope["headers"])
             client = headers.get(b"x-forwarded-for", b"").rpartition(b",")[2].strip().decode("latin-1")
@@ -335,7 +353,7 @@ def behind_proxies(app: App, trusted: Collection[str]) -> App:
 
 
 def is_private(request: Request) -> bool:
-    """Whether nobody on the network can read it: sent over HTTPS, or by this machine."""
+    """Whether nobody on the network can read the request: it was sent over HTTPS, or by this machine."""
     if request.scheme == "https":
         return True
     try:
@@ -346,6 +364,7 @@ def is_private(request: Request) -> bool:
 
 
 def use_https(route: RouteClass, own_origin: str) -> Response | WerkzeugResponse:
+    """Return the response to plain HTTP where HTTPS is required: a redirect to open a page, else 403."""
     if route.page and request.method in SAFE_METHODS:
         return redirect(own_origin + request.full_path.removesuffix("?"), 302)
     return refusal(403, f"this needs HTTPS: use {own_origin}, or set `https: off` in provisioning.yaml")
@@ -356,18 +375,21 @@ def use_https(route: RouteClass, own_origin: str) -> Response | WerkzeugResponse
 
 @cache
 def class_of(rule: str) -> RouteClass | None:
+    """Return the first class in `ROUTES` that matches a URL rule, or None if the route has none."""
     plain = re.sub(r"<[^>]*>", "{}", rule)
     return next((route for route in ROUTES if _pattern(route).fullmatch(plain)), None)
 
 
 def _pattern(route: RouteClass) -> re.Pattern[str]:
+    """Compile the pattern for the URL rules of a route class, in which `{}` matches literally."""
     return re.compile(route.rules.replace("{}", r"\{\}"))
 
 
 def local_user(request: Request) -> Actor | None:
-    """Whoever may open the Unix socket is an admin. None for other connections.
+    """Return the user on the Unix socket as an admin, or None for other connections.
 
-    sudo hides the user from the kernel, so root's commands may name them.
+    Whoever may open the socket is an admin. sudo hides the user from the kernel, so root's commands may name
+    them in the header `Sudo-User`.
     """
     extension = request.scope.get("extensions", {}).get(LOCAL_USER)
     if extension is None:
@@ -378,6 +400,7 @@ def local_user(request: Request) -> Actor | None:
 
 
 def unauthorized(route: RouteClass) -> Response | WerkzeugResponse:
+    """Respond to a request without a valid credential: a redirect to the sign-in for a page, else 401."""
     if route.page:
         return redirect(sign_in.url_for_request(), 302)
     response = problem(
@@ -414,7 +437,10 @@ def from_our_page(request: Request, visitor: Actor | None, own_origin: str) -> b
 
 
 async def read_body(route: RouteClass) -> Response | None:
-    """Read the body, so that its time and size are limited before any handler runs."""
+    """Read the request's body, and return 413 if it is too large, 415 for a wrong media type, else None.
+
+    This limits its time and size before any handler runs.
+    """
     announced = bool(request.content_length) or "Transfer-Encoding" in request.headers
     if request.method in SAFE_METHODS and not announced:
         return None
@@ -427,4 +453,5 @@ async def read_body(route: RouteClass) -> Response | None:
 
 
 def too_large(route: RouteClass) -> Response:
+    """Return the 413 response that names the route's size limit."""
     return refusal(413, f"the body can have at most {route.largest_body} bytes")

@@ -34,19 +34,22 @@ class CutOff(OSError):
 
 @frozen
 class Opened:
-    """An extent in an open file."""
+    """A byte range of a file, with the descriptor of the open file."""
 
     extent: Extent
     fd: int
 
 
 def open_parts(parts: Iterable[Part], files: ExitStack) -> list[bytes | Opened]:
-    """Open all files of a response; `files` closes them. Raises `BadImage` if one is incomplete."""
+    """Open the files of a response, and return its parts with their descriptors. `files` closes them.
+
+    Raises `BadImage` if a file is unreadable or incomplete.
+    """
     fds: dict[Path, int] = {}
-    found: list[bytes | Opened] = []
+    opened: list[bytes | Opened] = []
     for part in parts:
         if isinstance(part, bytes):
-            found.append(part)
+            opened.append(part)
             continue
         if part.path not in fds:
             try:
@@ -58,14 +61,15 @@ def open_parts(parts: Iterable[Part], files: ExitStack) -> list[bytes | Opened]:
             files.callback(os.close, fd)
             fds[part.path] = fd
         fd = fds[part.path]
-        seen = os.fstat(fd)
-        if not stat.S_ISREG(seen.st_mode) or seen.st_size < part.offset + part.length:
+        status = os.fstat(fd)
+        if not stat.S_ISREG(status.st_mode) or status.st_size < part.offset + part.length:
             raise too_short(part.path)
-        found.append(Opened(part, fd))
-    return found
+        opened.append(Opened(part, fd))
+    return opened
 
 
 def too_short(path: Path) -> BadImage:
+    """Return the error for an image file that has become shorter since its import."""
     return BadImage(f"{path} is shorter than it was: import the image again")
 
 
@@ -87,7 +91,10 @@ class Sender:
         self._stall_timeout = trio.CancelScope()
 
     async def send(self, head: bytes, parts: Sequence[bytes | Opened]) -> None:
-        """Raises `OSError` if the client stopped reading, and `BadImage` if a file has become shorter."""
+        """Send the headers and then all parts to the socket.
+
+        Raises `OSError` if the client stopped reading, and `BadImage` if a file has become shorter.
+        """
         with self._stall_timeout:
             # Send small parts in one segment with the following data.
             self._stall_timeout.deadline = trio.current_time() + STALL_SECONDS
@@ -112,6 +119,10 @@ class Sender:
             view = view[await self._sock.send(view, flags) :]
 
     async def _send_file(self, part: Opened) -> None:
+        """Send a file's byte range with sendfile(2): directly from the page cache, else in a thread.
+
+        Raises `BadImage` if the file is too short or cannot be read.
+        """
         out, fd = self._sock.fileno(), part.fd
         offset, end = part.extent.offset, part.extent.offset + part.extent.length
         since_checkpoint = 0
@@ -141,6 +152,7 @@ class Sender:
                 since_checkpoint = 0
 
     def _advance(self, count: int) -> None:
+        """Report `count` sent bytes as progress, and restart the stall timeout. Zero does nothing."""
         if count:
             self._stall_timeout.deadline = trio.current_time() + STALL_SECONDS
             if self._progress is not None:
@@ -160,6 +172,7 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
         held = [opened.pop_all()]
 
     def send() -> int:
+        """Call sendfile(2), and close the duplicated descriptors afterwards."""
         with held.pop():
             return os.sendfile(out, fd, offset, count)
 
@@ -171,14 +184,17 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
 
 
 def copy(fd: int, opened: ExitStack) -> int:
-    """A copy of the descriptor, which `opened` closes."""
+    """Duplicate a file descriptor, and return the duplicate. `opened` closes it."""
     copied = os.dup(fd)
     opened.callback(os.close, copied)
     return copied
 
 
 def in_page_cache(fd: int, offset: int, count: int) -> bool:
-    """Whether the data is in the page cache. False if the file system or this build of Python cannot tell."""
+    """Whether the first and last byte of the range are in the page cache.
+
+    False if the file system or this build of Python cannot tell.
+    """
     if not hasattr(os, "RWF_NOWAIT"):
         return False
     byte = bytearray(1)

@@ -53,15 +53,16 @@ LOCAL_USER = "provd.local_user"
 """The ASGI extension with the name of the user who connected to a Unix socket."""
 
 MOST_CONNECTIONS = 1024
-"""Anonymous ones, and as many of signed-in users."""
+"""The limit for anonymous connections. Signed-in users can have as many again."""
 IP_FREEBIND = 15
-"""Bind to an address that no interface has yet, IPv4 or IPv6 (ip(7))."""
+"""The socket option to bind to an address that no interface has yet, IPv4 or IPv6 (ip(7))."""
 BACKLOG = 512
-"""Machines can wait for a connection, but a rejected installer stops."""
+"""The length of the listen queue. Machines can wait for a connection, but a rejected installer stops."""
 
 LARGEST_HEADERS = 16 * 1024
 LARGEST_BODY = 1024 * 1024
-"""Bytes. request_security.py has lower limits for most paths. Larger bodies are not even read."""
+"""The size in bytes above which a body is not even read. request_security.py has lower limits for most paths.
+"""
 
 IDLE_SECONDS = 10
 """Idle timeout between two requests, and the time limit for all headers of a request."""
@@ -74,9 +75,9 @@ GRACE_SECONDS = 1
 
 
 def listen(address: str) -> socket.socket:
-    """Listen on "0.0.0.0:8080" or "[::]:8080". Raises `ConfigError`, or `InUse`.
+    """Return a TCP socket that listens on "0.0.0.0:8080" or "[::]:8080". Raises `ConfigError`, or `InUse`.
 
-    The address may be missing: after a power failure, the network may start later than provd.
+    No interface needs to have the address yet: after a power failure, the network may start later than provd.
     """
     match = re.fullmatch(r"\[([^\]]*)\]:([0-9]{1,5})|([^:]*):([0-9]{1,5})", address)
     if match is None:
@@ -147,6 +148,7 @@ class HttpServer:
             log.info("closed a connection after an error: %r", errors.exceptions)
 
     async def _handle(self, stream: trio.SocketStream, slot: Slot) -> None:
+        """Run one connection, and keep it registered meanwhile so that a stop of the server can close it."""
         # No new shield may start after a stop began. There is no checkpoint in between.
         await trio.lowlevel.checkpoint_if_cancelled()
         sign_in = partial(self.connection_limit.sign_in, slot)
@@ -158,6 +160,7 @@ class HttpServer:
             self._connections.discard(connection)
 
     async def close_connections(self) -> None:
+        """Tell all connections to close: idle ones at once, others after their response or grace period."""
         # Close each connection after its response.
         await self._context.terminated.set()
         for connection in self._connections:
@@ -165,7 +168,7 @@ class HttpServer:
 
 
 class Connection(TCPServer):
-    """A Hypercorn connection with its own end.
+    """A Hypercorn connection for which provd controls the timeouts and the shutdown.
 
     It is shielded, so that a stop of the server reaches it only through `stop`, which gives active requests
     some time. Every shield then has a deadline.
@@ -195,6 +198,7 @@ class Connection(TCPServer):
         self._reading = trio.CancelScope()
 
     async def run(self) -> None:
+        """Serve HTTP/1.1 on this connection until it ends, after a TLS handshake if the client starts one."""
         tcp = cast("trio.SocketStream", self.stream)
         sock = tcp.socket
         client = client_address(tcp)
@@ -218,14 +222,15 @@ class Connection(TCPServer):
                     self.protocol_send,
                 )
                 self.protocol = cast("Any", self._http)
-                self._wait_for_request()
+                self._start_idle_timeout()
                 await self._read_data()
 
     def stop(self) -> None:
-        """At once without an active request that has an end, otherwise after the grace period."""
-        self._shorten(GRACE_SECONDS if self._http is not None and self._http.answering() else 0)
+        """Close the connection: at once if it is idle or streams events, else within `GRACE_SECONDS`."""
+        self._cancel_within(GRACE_SECONDS if self._http is not None and self._http.answering() else 0)
 
-    def _shorten(self, seconds: float) -> None:
+    def _cancel_within(self, seconds: float) -> None:
+        """Cancel the connection in `seconds`, unless its deadline is earlier already."""
         self._scope.deadline = min(self._scope.deadline, trio.current_time() + seconds)
 
     async def _answer(self, scope: Scope, receive: ASGIReceiveCallable, send: ASGISendCallable) -> None:
@@ -240,6 +245,10 @@ class Connection(TCPServer):
         taken, unread, answered = 0, announces_body(scope["headers"]), False
 
         async def take() -> ASGIReceiveEvent:
+            """Return the request's next body message for the app, and end the body at `LARGEST_BODY`.
+
+            A disconnect is not passed on. It cancels the request, unless the response is complete.
+            """
             nonlocal taken, unread
             while True:
                 message = await receive()
@@ -262,6 +271,7 @@ class Connection(TCPServer):
             return await trio.sleep_forever()
 
         async def give(message: ASGISendEvent) -> None:
+            """Send the app's response message, with `Connection: close` if the request's body is unread."""
             nonlocal answered
             if message["type"] == "http.response.start" and unread:
                 message = {**message, "headers": [*message["headers"], (b"connection", b"close")]}
@@ -277,17 +287,19 @@ class Connection(TCPServer):
                 await self._asgi(scope, take, give)
         except BaseException:
             # Nothing reads the messages any more, and Hypercorn may wait for buffer space.
-            self._shorten(LINGER_SECONDS)
+            self._cancel_within(LINGER_SECONDS)
             raise
         finally:
             self._slot.waits_since = trio.current_time()
 
     async def protocol_send(self, event: Event) -> None:
-        """Send with a deadline. Hypercorn 0.18 shields this for ever, so one stalled client would block a
-        stop."""
+        """Handle an event of Hypercorn's protocol: send data with a deadline, or update the idle timeout.
+
+        Hypercorn 0.18 shields the sending for ever, so one stalled client would block a stop.
+        """
         if isinstance(event, Updated):
             if event.idle:
-                self._wait_for_request()
+                self._start_idle_timeout()
             else:
                 self._reading.deadline = math.inf
             return
@@ -312,21 +324,23 @@ class Connection(TCPServer):
                 await trio.lowlevel.checkpoint()
 
     async def _close(self) -> None:
-        """End the response and read the rest of the request.
+        """Close the sending side, and leave `LINGER_SECONDS` to read the rest of the request.
 
         Hypercorn closes at once. If a rejected body is still unread, the kernel then resets the connection,
         and the response can get lost (RFC 9112 §9.6).
         """
         self._closing = True
-        self._shorten(LINGER_SECONDS)
+        self._cancel_within(LINGER_SECONDS)
         async with self.send_lock:
             with suppress(trio.BrokenResourceError, trio.ClosedResourceError):
                 await cast("trio.SocketStream", self.stream).send_eof()
 
-    def _wait_for_request(self) -> None:
+    def _start_idle_timeout(self) -> None:
+        """Start the idle timeout, within which the client must send the headers of its next request."""
         self._reading.deadline = trio.current_time() + IDLE_SECONDS
 
     async def _read_data(self) -> None:
+        """Pass received data to the HTTP protocol until the client closes or the idle timeout expires."""
         while True:
             # A scope can be entered only once.
             self._reading = trio.CancelScope(deadline=self._reading.deadline)
@@ -345,14 +359,14 @@ class Connection(TCPServer):
 
 
 def client_address(stream: trio.SocketStream | TlsStream) -> Address:
-    """Users of a Unix socket count as the machine itself."""
+    """Return the client's IP address and port. Users of a Unix socket count as 127.0.0.1."""
     sock = stream.socket
     host, port = parse_socket_addr(sock.family, sock.getpeername()) or LOOPBACK
     return plain_address(host), port
 
 
 def announces_body(headers: Iterable[tuple[bytes, bytes]]) -> bool:
-    """Whether the request has a body (RFC 9112 §6.3)."""
+    """Whether these request headers announce a body (RFC 9112 §6.3)."""
     return any(
         name == b"transfer-encoding" or (name == b"content-length" and value.strip(b" 0"))
         for name, value in headers
@@ -360,14 +374,14 @@ def announces_body(headers: Iterable[tuple[bytes, bytes]]) -> bool:
 
 
 class Http1(H11Protocol):
-    """Only HTTP/1.1.
+    """Hypercorn's HTTP/1.1 protocol, without upgrades to other protocols.
 
     Servers may ignore Upgrade headers (RFC 9110 §7.8). Hypercorn would start its HTTP/2 or WebSocket
     implementation, which provd does not need and every client could reach.
     """
 
     def answering(self) -> bool:
-        """Whether there is an active request whose response has an end."""
+        """Whether a request is being answered, other than with an endless event stream."""
         answer = getattr(self.stream, "response", None)
         headers = dict(answer["headers"]) if answer is not None else {}
         return self.stream is not None and not headers.get(b"content-type", b"").startswith(
@@ -375,10 +389,13 @@ class Http1(H11Protocol):
         )
 
     async def _check_protocol(self, event: h11.Request) -> None:
-        pass
+        """Do nothing, so that Hypercorn never switches to HTTP/2."""
 
     async def _send_h11_event(self, event: Any) -> None:
-        """GRUB 2.12 recognizes the length only by this spelling, and otherwise waits for half a minute."""
+        """Send an h11 event, and spell the response header `Content-Length` with capitals.
+
+        GRUB 2.12 recognizes the length only by this spelling, and otherwise waits for half a minute.
+        """
         if isinstance(event, h11.Response):
             names = {b"content-length": b"Content-Length"}
             headers = [(names.get(name, name), value) for name, value in event.headers]
@@ -386,6 +403,7 @@ class Http1(H11Protocol):
         await super()._send_h11_event(event)
 
     async def _create_stream(self, request: h11.Request) -> None:
+        """Start to handle a request without its Upgrade header, so that it never becomes a WebSocket."""
         await super()._create_stream(
             h11.Request(
                 method=request.method,
@@ -397,6 +415,7 @@ class Http1(H11Protocol):
 
 
 def hypercorn_config() -> Config:
+    """Return Hypercorn's settings: no access log, no Server header, and a size limit for headers."""
     config = Config()
     config.accesslog = None
     config.errorlog = logging.getLogger("hypercorn.error")

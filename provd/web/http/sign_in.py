@@ -52,10 +52,10 @@ def blueprint(
     cluster: AccountLogin | None,
     is_private: Callable[[Request], bool],
 ) -> Blueprint:
-    """`/sign-in` and `/sign-out`, which work without JavaScript.
+    """Return the routes `/sign-in` and `/sign-out`, which work without JavaScript.
 
     A GET does not use the link, because mail and chat programs preview links. The page posts the token back.
-    `own_origin`: scheme, host and port of the URL for people.
+    `own_origin` is the scheme, host and port of the URL for people.
     """
     pages = Blueprint("sign_in", __name__, template_folder="../templates")
     accounts = AccountSignIn(cluster, authenticator) if cluster is not None and authenticator.auth else None
@@ -65,10 +65,11 @@ def blueprint(
         return request.scheme == "https" or own_origin == f"https://{request.host}".lower()
 
     def with_cluster() -> AccountSignIn | None:
+        """Return the sign-in for Proxmox VE accounts, or None if it is off or there is no cluster."""
         return accounts if cluster is not None and cluster.has_cluster and cluster.is_on() else None
 
     async def first_step(**values: object) -> str:
-        """The page has a form for the password only if that can work."""
+        """Render the sign-in page. It has a form for the password only if that can work."""
         offered = with_cluster()
         if offered is None:
             return await _page(**values)
@@ -80,6 +81,7 @@ def blueprint(
     def set_secret(
         response: ResponseBase, name: str, secret: Secret, seconds: timedelta | int, path: str, samesite: str
     ) -> None:
+        """Set an HttpOnly cookie with `secret` on the response. Over HTTPS it is also Secure."""
         response.set_cookie(
             name,
             secret.reveal(),
@@ -91,6 +93,7 @@ def blueprint(
         )
 
     def signed_in(session: Secret) -> Response:
+        """Return a redirect to the page that the user wanted, and set the session cookie."""
         response = redirect(_next_page(), 303)
         set_secret(response, COOKIE, session, SESSION_LIFETIME, "/", "Lax")
         return response
@@ -119,6 +122,7 @@ def blueprint(
         return await (with_code if "code" in form else with_password)(offered, form, browser)
 
     async def with_link(token: Secret, browser: Browser) -> ResponseReturnValue:
+        """Exchange the token of a sign-in link for a session, or show the sign-in page with status 401."""
         session = await authenticator.open_session(token, browser.address, browser.name)
         if session is None:
             authenticator.report_refusal("a sign-in", f"the link from {browser.address} is not valid")
@@ -126,6 +130,7 @@ def blueprint(
         return signed_in(session)
 
     async def with_password(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:
+        """Sign in with the posted account and password, or show the second-factor form or the error."""
         user, realm = form["username"].strip(), form.get("realm", "pam")
         try:
             result = await offered.with_password(user, realm, Secret(form.get("password", "")), browser)
@@ -138,6 +143,7 @@ def blueprint(
         return response
 
     async def with_code(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:
+        """Complete a sign-in with the posted second factor, or show the form again with the error."""
         half = offered.half_login(Secret(request.cookies.get(HALF_LOGIN_COOKIE, "")))
         if half is None:
             problem = "This sign-in has expired. Enter your password again."
@@ -163,21 +169,24 @@ def blueprint(
 
 
 def url_for_request() -> str:
-    """The sign-in page that returns to the page of this request."""
+    """Return the URL of the sign-in page that leads back to this request's page, or to `/` unless GET."""
     query = request.query_string.decode("latin-1")
     return _url(quote(request.path) + (f"?{query}" if query else "") if request.method == "GET" else "/")
 
 
 def _url(next_page: str) -> str:
+    """Return the URL of the sign-in page that continues at `next_page`."""
     return "/sign-in" if next_page == "/" else f"/sign-in?{urlencode({'next': next_page}, safe='/')}"
 
 
 def _next_page() -> str:
+    """Return the page to open after the sign-in: the query's `next` if it is a local path, else `/`."""
     wanted = request.args.get("next", "")
     return wanted if OWN_PAGE.fullmatch(wanted) else "/"
 
 
 async def _page(**values: object) -> str:
+    """Render the template of the sign-in page with these values."""
     here = _url(_next_page())
     return await render_template(
         "service/sign-in.html", here=here, theme=chosen_theme(), command=own_command("sign-in"), **values
@@ -185,17 +194,20 @@ async def _page(**values: object) -> str:
 
 
 async def _second_step(half: HalfLogin, problem: str = "") -> str:
+    """Render the sign-in page with the form for the second factor."""
     only_digits = half.kinds == ["totp"]
     return await _page(account=half.account, wanted=describe(half.kinds), digits=only_digits, problem=problem)
 
 
 def _refusal(page: str, error: NotSignedIn) -> ResponseReturnValue:
+    """Return `page` with the error's status, and with `Retry-After` or `WWW-Authenticate`."""
     if isinstance(error, TooManyAttempts):
         return page, error.status, {"Retry-After": str(error.seconds)}
     return page, error.status, UNAUTHORIZED
 
 
 async def _posted() -> Form:
+    """Return the fields of the posted form. Empty if the body is not a valid form."""
     # Not `request.form`, which is empty in Quart 0.23 after request_security.py has read the body.
     body = await request.get_data(cache=True, as_text=False, parse_form_data=False)
     try:
@@ -205,7 +217,7 @@ async def _posted() -> Form:
 
 
 def browser_name(user_agent: str) -> str:
-    """ "Firefox on Linux", so that users recognize their sessions."""
+    """Return a name like "Firefox on Linux" for a User-Agent, so that users recognize their sessions."""
     names = [
         next((name for word, name in known.items() if word in user_agent), "")
         for known in (BROWSERS, SYSTEMS)

@@ -47,9 +47,9 @@ class TlsStream(trio.abc.HalfCloseableStream):
 async def open_stream(
     tcp: trio.SocketStream, context: ssl.SSLContext
 ) -> trio.SocketStream | TlsStream | None:
-    """For HTTPS if the client begins with a TLS handshake, else for HTTP.
+    """Return a TLS stream after its handshake if the client begins with one, else the plain TCP stream.
 
-    None: the client left, is too slow, or does not trust the certificate.
+    None if the client left, is too slow, or does not trust the certificate.
     """
     with suppress(trio.BrokenResourceError), trio.move_on_after(HANDSHAKE_SECONDS):
         first = await tcp.socket.recv(1, socket.MSG_PEEK)
@@ -62,18 +62,25 @@ async def open_stream(
 
 
 def https_context(config: Config) -> ssl.SSLContext:
-    """With the operator's certificate, or provd's own. Raises `ConfigError`."""
+    """Return the server's TLS context, with the operator's certificate or provd's own.
+
+    Raises `ConfigError`.
+    """
     if config.https.certificate_file is not None:
         return certificate.server_context(config.https.certificate_file, config.https.key_file)
     return certificate.server_context(own_certificate(config))
 
 
 def own_certificate(config: Config) -> Path:
+    """Return the path of provd's self-signed certificate, which is created if it is missing."""
     return certificate.own_certificate(config.paths.state_dir, urlsplit(config.dashboard_url).hostname or "")
 
 
 def fingerprint_to_compare(config: Config) -> str:
-    """The fingerprint of provd's own certificate, for which browsers show a warning. Empty if not in use."""
+    """Return the fingerprint of provd's own certificate, for which browsers warn.
+
+    Empty if it is not in use.
+    """
     if not config.https.own_certificate:
         return ""
     return certificate.fingerprint(own_certificate(config).read_bytes())

@@ -39,6 +39,10 @@ class RootPasswordRequest:
 
 
 def blueprint(parts: Parts) -> Blueprint:
+    """Return the routes below `/api/settings` that show, change and export the settings.
+
+    They also confirm the network, and set the root password of new hosts.
+    """
     api = Blueprint("settings", __name__, url_prefix="/api/settings")
 
     @api.get("")

@@ -29,16 +29,18 @@ CHOICES: Mapping[str, list[str]] = {
     "unknown": list(Unknown),
     "events": list(Topic),
 }
+"""The values that the page offers for each setting with a fixed choice."""
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    """Return the route of the page `/settings`."""
     routes = Blueprint("settings_page", __name__)
 
     @routes.get("/settings")
     async def show_page() -> Response:
         page = pages.open("settings/settings.html")
         view = settings_view(parts)
-        by_key = {one["key"]: one for one in view["settings"]}
+        by_key = {setting["key"]: setting for setting in view["settings"]}
         checks = (
             review.example_values(parts.config, parts.server_types),
             parts.store.read_cached(parts.admin.sealed_values.check),
@@ -48,7 +50,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             settings=by_key,
             types=keys.named(by_key, keys.SERVER_TYPES),
             targets=keys.named(by_key, keys.NOTIFY),
-            deliveries={one["name"]: one for one in targets_view(parts.monitoring.notifier)},
+            deliveries={target["name"]: target for target in targets_view(parts.monitoring.notifier)},
             beat=parts.fleet.background_jobs.record(HEARTBEAT),
             checks=[check_view(check) for check in checks if check.result is not Result.OK],
             member=parts.proxmox.access.section.existing_node,
@@ -62,7 +64,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def driver_fields(driver: type[Any]) -> tuple[str, list[dict[str, object]]]:
-    """The name of a power driver, and the inputs for its settings."""
+    """Return a power driver's name, and a description of the form input for each of its settings.
+
+    The password and its file are left out.
+    """
     fields = attrs.fields_dict(driver)
     return str(fields["driver"].default), [
         {

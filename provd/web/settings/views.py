@@ -44,6 +44,7 @@ class SettingsView(TypedDict):
 
 
 def settings_view(parts: Parts) -> SettingsView:
+    """Return all settings as JSON, with the proposed network and the changes that are not applied yet."""
     settings, config = parts.admin.settings, parts.admin.settings.wanted
     names = [
         *keys.KEYS,
@@ -70,6 +71,9 @@ def settings_view(parts: Parts) -> SettingsView:
 
 
 def setting_view(parts: Parts, key: str) -> SettingView:
+    """Return one setting as JSON: its value without secrets, and whether it is from a file, stored or
+    default.
+    """
     file, stored = parts.admin.settings.file_of(key), parts.admin.settings.stored
     if keys.is_named(key):
         value = _summary(parts, key) if file else masked(key, stored[key])
@@ -82,14 +86,17 @@ def setting_view(parts: Parts, key: str) -> SettingView:
 
 
 def _summary(parts: Parts, key: str) -> dict[str, object]:
-    """Commands and URLs in a file can have secrets that provd cannot recognize."""
+    """Return only the harmless fields of a server type or notification target that a file defines.
+
+    Commands and URLs in a file can have secrets that provd cannot recognize.
+    """
     section, name = keys.path_of(key)
     if section == keys.NOTIFY:
         return {"events": list(parts.config.notify[name].events)}
-    one = parts.server_types.current[name]
+    server_type = parts.server_types.current[name]
     return {
-        "display_name": one.display_name,
-        "boot_disk": one.boot_disk,
-        "hostname_prefix": one.hostname_prefix,
-        "power": [{"driver": driver.driver} for driver in one.power],
+        "display_name": server_type.display_name,
+        "boot_disk": server_type.boot_disk,
+        "hostname_prefix": server_type.hostname_prefix,
+        "power": [{"driver": driver.driver} for driver in server_type.power],
     }
