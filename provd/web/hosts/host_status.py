@@ -88,7 +88,7 @@ def outlook(facts: Facts) -> Outlook:
 
 
 def _hint_while_running(facts: Facts, running: Operation) -> str:
-    """Return the hint for a running operation: that it is paused, what it does, or that it needs a password."""
+    """Return the hint for a running operation: why it is paused, what it does, or a password request."""
     if running.paused:
         return f"It is paused: {running.paused}. Resume or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""

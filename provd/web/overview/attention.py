@@ -99,9 +99,9 @@ def own_faults(parts: Parts) -> Iterator[Row]:
         readiness.example_values,
     )
     faults = [
-        (probe, check)
+        (probe, finding)
         for probe in probes
-        if (check := probe(parts)) is not None and check.result is not Result.OK
+        if (finding := probe(parts)) is not None and finding.result is not Result.OK
     ]
     guided = guided_checks(parts) if faults else ()
     for probe, check in faults:

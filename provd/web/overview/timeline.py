@@ -107,7 +107,7 @@ def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Time
     past = parts.store.read_cached(operations.latest_of_each, MOST_OPERATIONS, ids)
     spans = [span for span in parts.monitoring.node_watch.history.after(start) if span.since <= at]
     begun = [op.started_at for own in past.values() for op in own] + [span.since for span in spans]
-    scale = next((scale for scale in _SCALES if scale.start(at) <= min(begun, default=at)), _DAYS)
+    scale = next((option for option in _SCALES if option.start(at) <= min(begun, default=at)), _DAYS)
 
     def lane(node: NodeReport) -> Lane:
         own = past.get(node.host.id, []) if node.host is not None else []

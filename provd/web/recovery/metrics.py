@@ -49,7 +49,7 @@ def _node_samples(forecast: NodeForecast) -> Iterator[Sample]:
 
 
 def _scenario_samples(scenario: Scenario, at: datetime) -> Iterator[Sample]:
-    """Yield the metric samples for one kind of failure, such as guests by outcome and the age of their data."""
+    """Yield the metric samples for one kind of failure, such as guests by outcome and data age."""
     counts = Counter(guest.outcome for guest in scenario.guests)
     yield from (("guests", (outcome,), counts[outcome]) for outcome in Outcome)
     needed = [guest for guest in scenario.guests if not guest.is_expendable]

@@ -58,7 +58,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 
 def _nodes(parts: Parts) -> list[NodeReport]:
-    """Return a report for each node of the cluster by name, also those the health monitor has not seen yet."""
+    """Return a report for each cluster node, sorted by name, even if the health monitor has not seen it."""
     known = parts.store.read_cached(reports)
     hosts = {host.hostname: host for host in parts.updates.pending.members()}
 

@@ -13,7 +13,7 @@ def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]
     provd must be able to log in, and a profile with a subscription key cannot have that repository.
     """
     names = {name for group in unchecked if group.lacks_repository for name in group.names}
-    for host in (host for host in hosts if host.hostname in names):
+    for host in (candidate for candidate in hosts if candidate.hostname in names):
         profile = parts.host_os.system_reader.profiles.of(host)
         if parts.proxmox.access.can_log_in(host) and not profile.subscription_key:
             yield host
