@@ -75,7 +75,7 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
             if source["expires_at"]
         ],
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
-        "error": attempt.error or None if attempt else None,
+        "error": (attempt.error or None) if attempt else None,
         "paused": paused or (NO_KEY if parts.proxmox.access.credentials.key is None else None),
         "regular": parts.config.proxmox.snapshots,
     }

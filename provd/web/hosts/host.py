@@ -219,9 +219,8 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
     """Return the `note_of` each host that has one, with two queries for all of them."""
     ended = operations.latest_of_each(db, 1, [host.id for host in everyone if host.state is State.FAILED])
     under_way = [host.id for host in everyone if host.state not in SETTLED]
-    return {host_id: _describe_ending(last) for host_id, [last] in ended.items()} | activity.warnings(
-        db, RECENT, under_way
-    )
+    failures = {host_id: _describe_ending(last) for host_id, [last] in ended.items()}
+    return failures | activity.warnings(db, RECENT, under_way)
 
 
 def _describe_ending(operation: Operation) -> str:

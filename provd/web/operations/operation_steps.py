@@ -47,7 +47,8 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
             place = "here" if operation.active else "stopped"
         else:
             place = "done" if is_done or any(row.started for row in own) else "ahead"
-        since = own[0].started_at if own else until if is_done else None
+        since_if_empty = until if is_done else None
+        since = own[0].started_at if own else since_if_empty
         views.append(
             {
                 "step": phase.key,

@@ -51,7 +51,8 @@ def of_cluster(
         return Answer(Tone.BAD, "No node answers")
     states = Counter(chip.state for node in guests for chip in node.chips if not chip.moved_to)
     is_known = all(node.is_known for node in guests)
-    phrases = [f"{'' if online == len(nodes) else f'{online} of '}{counted(nodes, 'node')} online"]
+    share = "" if online == len(nodes) else f"{online} of "
+    phrases = [f"{share}{counted(nodes, 'node')} online"]
     if not (is_quorate := all(node.reading.quorate for node in nodes)):
         phrases.append("no quorum")
     for place, state in enumerate(candidate for candidate in GuestState if states[candidate]):

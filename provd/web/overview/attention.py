@@ -73,7 +73,12 @@ def rows_of(
     rows += [_alert_row(alert) for alert in alerts if alert.name not in _HAVE_CARDS]
     rows += _online_node_rows(nodes, guests)
     rows += [*faults, *(_gap_row(*pair) for pair in worst[len(first) :])]
-    return sorted(rows, key=lambda row: (not row.is_urgent, row.name not in ("offline", "quorum", "unknown")))
+    return sorted(rows, key=_row_order)
+
+
+def _row_order(row: Row) -> tuple[bool, bool]:
+    """Return the sort key of a row: urgent ones first, and in each group those about lost nodes or quorum."""
+    return not row.is_urgent, row.name not in ("offline", "quorum", "unknown")
 
 
 def _is_about_contact(alert: Alert) -> bool:

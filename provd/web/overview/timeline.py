@@ -191,7 +191,8 @@ def _availability(outages: int, silences: int, watched: timedelta, whole: timede
     if whole - watched < timedelta(hours=1) <= watched:
         return summary
     hours = watched // timedelta(hours=1)
-    length = counted(watched.days, "day") if watched.days else f"{hours} h" if hours else "under 1 h"
+    in_hours = f"{hours} h" if hours else "under 1 h"
+    length = counted(watched.days, "day") if watched.days else in_hours
     return f"{summary}, watched for {length}"
 
 

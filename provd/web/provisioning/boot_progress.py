@@ -177,7 +177,8 @@ def stations_of_attempt(
     if operation.outcome is Outcome.DONE:
         return views
     ahead = [stop for stop in (*expected, *AFTER_ANSWER) if PLACE[stop] > attempt.reached]
-    following: Place = "missing" if not operation.active else "ahead" if waits else "expected"
+    while_active: Place = "ahead" if waits else "expected"
+    following: Place = while_active if operation.active else "missing"
     for stop in ahead:
         first = stop is ahead[0]
         views.append(
@@ -202,7 +203,8 @@ def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[Statio
     reached = ORDER[boot.latest] if boot is not None else -1
     ahead = [hop for hop in expected if ORDER[hop] > reached and hop not in passed]
     watch, missing = (boot.watch, boot.missing) if boot is not None else (None, None)
-    awaited = watch.expectation.next if watch else missing.next if missing else ()
+    overdue = missing.next if missing else ()
+    awaited = watch.expectation.next if watch else overdue
     following = next((hop for hop in ahead if hop in awaited), None)
     views: list[StationView] = []
     for hop in Hop:
@@ -210,7 +212,8 @@ def stations(boot: CurrentBoot | None, expected: tuple[Hop, ...]) -> list[Statio
             here = boot is not None and boot.latest is hop
             views.append(station(hop, "here" if here else "done", passed[hop]))
         elif hop in ahead:
-            place: Place = "ahead" if hop is not following else "expected" if watch else "missing"
+            if_next: Place = "expected" if watch else "missing"
+            place: Place = if_next if hop is following else "ahead"
             due_at = watch.due_at if watch and place == "expected" else None
             views.append(station(hop, place, message=_missing_message(place, missing), due_at=due_at))
     return views

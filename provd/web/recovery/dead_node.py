@@ -43,7 +43,8 @@ class Outage:
         """A sentence that says how many of the node's guests are down, or that they are on other nodes."""
         if not self.down:
             return "Its guests are on other nodes." if self.rows else ""
-        verb = "may be" if not self.is_confirmed else "is" if self.down == 1 else "are"
+        certain = "is" if self.down == 1 else "are"
+        verb = certain if self.is_confirmed else "may be"
         return f"{counted(self.down, 'guest')} {verb} down."
 
 

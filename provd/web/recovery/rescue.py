@@ -98,12 +98,14 @@ class RescueView(TypedDict):
 
 def rescue_view(plan: RescuePlan) -> RescueView:
     """Return the API view of a rescue plan, with the request that confirms exactly this plan."""
-    warns = any(
+    has_guest_problem = any(
         guest.stays_behind or guest.has_real_loss or guest.needs_overcommit for guest in plan.guests
-    ) or any(check.result is Result.WARNING for check in plan.checks)
+    )
+    warns = has_guest_problem or any(check.result is Result.WARNING for check in plan.checks)
+    unless_blocked = Result.WARNING if warns else Result.OK
     return {
         "hostname": plan.node,
-        "verdict": Result.BLOCKED if plan.is_blocked else Result.WARNING if warns else Result.OK,
+        "verdict": Result.BLOCKED if plan.is_blocked else unless_blocked,
         "message": _conclusion(plan),
         "checks": [preflight_check_view(check) for check in plan.checks],
         "guests": [_guest_view(guest, plan.at) for guest in plan.guests],
