@@ -91,11 +91,10 @@ def readiness_view(parts: Parts) -> ReadinessView:
     """Run all readiness checks, and return them as JSON with a summary. provd is ready if all are OK."""
     checks = [found for check in CHECKS if (found := check(parts)) is not None]
     missing = most_urgent_first(check for check in checks if check.result is not Result.OK)
+    names = ", ".join(check.name for check in missing)
     return {
         "ready": not missing,
-        "message": f"Not ready: {', '.join(check.name for check in missing)}"
-        if missing
-        else "All systems ready",
+        "message": f"Not ready: {names}" if missing else "All systems ready",
         "checks": [readiness_check_view(check) for check in checks],
     }
 

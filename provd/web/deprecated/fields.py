@@ -61,6 +61,5 @@ def _readiness_state(check: View) -> str:
     """
     if check["result"] == Result.OK:
         return "ok" if check["used"] else "off"
-    return (
-        "problem" if check["result"] == Result.BLOCKED and check["name"] not in _MISSING_AT_FIRST else "todo"
-    )
+    is_problem = check["result"] == Result.BLOCKED and check["name"] not in _MISSING_AT_FIRST
+    return "problem" if is_problem else "todo"

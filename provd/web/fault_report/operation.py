@@ -168,7 +168,7 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
             "Processor": last.processor,
             "Memory": _memory(last.memory_mib),
             "Firmware": last.firmware,
-            "Boot mode": None if last.bios is None else "BIOS" if last.bios else "UEFI",
+            "Boot mode": _boot_mode(last.bios),
             "Secure Boot": "on" if last.secure_boot else None,
         }
         yield f"Last report of the machine, at {rfc3339(reported.at)}:"
@@ -196,6 +196,13 @@ def installer_log(db: Db, operation: Operation) -> list[str]:
 def _row(at: str | None, state: str, title: str, detail: str) -> str:
     """Format a report line in columns: time, state, and the title with its detail."""
     return f"{at or '':<24}  {state:<11}  {title}{': ' if detail else ''}{detail}"
+
+
+def _boot_mode(bios: bool | None) -> str | None:
+    """Return `BIOS` or `UEFI`, or None if it is unknown how the machine boots."""
+    if bios is None:
+        return None
+    return "BIOS" if bios else "UEFI"
 
 
 def _memory(mib: int | None) -> str | None:

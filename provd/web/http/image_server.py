@@ -32,9 +32,7 @@ log = logging.getLogger("provd.web.http.image_server")
 Address = tuple[str, int]
 
 MOST_CONNECTIONS = 512
-"""The connection limit: more than a whole fleet, because a machine downloads one file at a time, but that
-takes minutes.
-"""
+"""The connection limit. It exceeds a whole fleet: a machine downloads one file at a time, for minutes."""
 
 LARGEST_HEADERS = 8 * 1024
 RECEIVE_BYTES = 8 * 1024

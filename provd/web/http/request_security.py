@@ -427,7 +427,8 @@ def from_our_page(request: Request, visitor: Actor | None, own_origin: str) -> b
         return False
     origin = request.headers.get("Origin")
     if origin is None:
-        return not (unsafe and visitor is not None and visitor.session is not None)
+        has_session = visitor is not None and visitor.session is not None
+        return not (unsafe and has_session)
     scheme, _, authority = origin.lower().partition("://")
     here = scheme in ("http", "https") and authority == request.headers["Host"].lower()
     return here or origin.lower() == own_origin

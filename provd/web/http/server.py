@@ -384,9 +384,8 @@ class Http1(H11Protocol):
         """Whether a request is being answered, other than with an endless event stream."""
         answer = getattr(self.stream, "response", None)
         headers = dict(answer["headers"]) if answer is not None else {}
-        return self.stream is not None and not headers.get(b"content-type", b"").startswith(
-            b"text/event-stream"
-        )
+        content_type = headers.get(b"content-type", b"")
+        return self.stream is not None and not content_type.startswith(b"text/event-stream")
 
     async def _check_protocol(self, event: h11.Request) -> None:
         """Do nothing, so that Hypercorn never switches to HTTP/2."""

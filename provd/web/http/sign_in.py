@@ -119,7 +119,9 @@ def blueprint(
             return await first_step(problem="provd has no cluster that could check an account."), 409
         if not is_private(request):
             return await first_step(), 403
-        return await (with_code if "code" in form else with_password)(offered, form, browser)
+        if "code" in form:
+            return await with_code(offered, form, browser)
+        return await with_password(offered, form, browser)
 
     async def with_link(token: Secret, browser: Browser) -> ResponseReturnValue:
         """Exchange the token of a sign-in link for a session, or show the sign-in page with status 401."""
@@ -171,7 +173,9 @@ def blueprint(
 def url_for_request() -> str:
     """Return the URL of the sign-in page that leads back to this request's page, or to `/` unless GET."""
     query = request.query_string.decode("latin-1")
-    return _url(quote(request.path) + (f"?{query}" if query else "") if request.method == "GET" else "/")
+    if request.method != "GET":
+        return _url("/")
+    return _url(quote(request.path) + (f"?{query}" if query else ""))
 
 
 def _url(next_page: str) -> str:

@@ -72,7 +72,7 @@ def driver_fields(driver: type[Any]) -> tuple[str, list[dict[str, object]]]:
     return str(fields["driver"].default), [
         {
             "name": name,
-            "kind": "checkbox" if field.type is bool else "words" if is_list(field.type) else "text",
+            "kind": _input_kind(field.type),
             "options": get_args(field.type) if get_origin(field.type) is Literal else (),
             "required": field.default is attrs.NOTHING,
             "default": field.default if isinstance(field.default, str | int) else "",
@@ -80,3 +80,10 @@ def driver_fields(driver: type[Any]) -> tuple[str, list[dict[str, object]]]:
         for name, field in fields.items()
         if name not in ("driver", "password", "password_file")
     ]
+
+
+def _input_kind(field_type: Any) -> str:
+    """Return the form input for a setting's type: `checkbox` for a bool, `words` for a list, else `text`."""
+    if field_type is bool:
+        return "checkbox"
+    return "words" if is_list(field_type) else "text"

@@ -79,9 +79,13 @@ def setting_view(parts: Parts, key: str) -> SettingView:
         value = _summary(parts, key) if file else masked(key, stored[key])
     else:
         value = show_value(None, None, reduce(getattr, keys.path_of(key), parts.admin.settings.wanted))
-    source: Literal["file", "stored", "default"] = (
-        "file" if file else "stored" if key in stored else "default"
-    )
+    source: Literal["file", "stored", "default"]
+    if file:
+        source = "file"
+    elif key in stored:
+        source = "stored"
+    else:
+        source = "default"
     return {"key": key, "value": value, "source": source, "file": file}
 
 
