@@ -32,6 +32,8 @@ from provd.store.parts import CoreParts
 
 @frozen(kw_only=True, eq=False)
 class ProvisioningParts:
+    """The long-lived objects of the provisioning package."""
+
     registry: HostRegistry
     node_importer: NodeImporter
     preflight: Preflight
@@ -58,6 +60,7 @@ class ProvisioningParts:
         cluster: ClusterParts,
         settings: Settings,
     ) -> "ProvisioningParts":
+        """Create the provisioning objects, and add those that steps need to the engine's services."""
         config, server_types, fleet, operations = (
             core.config,
             core.server_types,

@@ -25,7 +25,7 @@ from provd.store.cluster import (
 from provd.store.host_changes import Change, Fleet
 
 WRITE_SECONDS = 20
-"""Time to delete the plan if the first rebuild is refused."""
+"""The time limit for deleting the planned cluster if the first rebuild is refused."""
 
 
 @frozen(kw_only=True)
@@ -41,13 +41,18 @@ class ClusterRequest:
 
 @frozen(kw_only=True, eq=False)
 class ClusterCreator:
+    """Creates a new cluster by rebuilding registered hosts, and removes such a cluster from provd."""
+
     access: ClusterAccess
     server_types: ServerTypes
     fleet: Fleet
     rebuilds: RebuildStarter
 
     async def check(self, request: ClusterRequest) -> list[tuple[PreflightReport, Facts]]:
-        """Run the checks of every host without starting anything. Raises `Invalid` and `Conflict`."""
+        """Validate the request, and return the preflight report and facts of each host.
+
+        It starts nothing. Raises `Invalid` and `Conflict`.
+        """
         parse_cluster_name(request.name)
         check_selection(request.hosts)
         self._check_no_cluster()
@@ -61,16 +66,21 @@ class ClusterCreator:
                     "hosts",
                 )
         collect = self.rebuilds.preflight.collect
-        found = [await collect(one, new_cluster=request.name) for one in request.hosts]
-        return [(run_checks(facts), facts) for facts in found]
+        all_facts = [await collect(host_id, new_cluster=request.name) for host_id in request.hosts]
+        return [(run_checks(facts), facts) for facts in all_facts]
 
     async def start(self, request: ClusterRequest, by: str) -> Sequence[Operation]:
-        """Install all hosts. Nothing starts if one of them is blocked. Raises `BlockedByChecks`."""
+        """Record the planned cluster, start a rebuild of each host, and return those operations.
+
+        Nothing starts if the checks block a host: that raises `BlockedByChecks`. If the first rebuild is
+        refused, the plan is deleted. If a later one is refused, that is only logged.
+        """
         for report, _ in await self.check(request):
             report.raise_if_blocked()
         first, rebuild = request.hosts[0], RebuildRequest(test_minutes=request.test_minutes)
 
         def plan(change: Change) -> None:
+            """Store the planned cluster with its repository choice, and log it."""
             self._check_no_cluster()
             self.access.plan(change.db, request.name, first)
             created_cluster.set_subscription(change.db, request.subscription)
@@ -95,15 +105,16 @@ class ClusterCreator:
         return started
 
     async def forget(self, name: str | None, by: str) -> None:
-        """Forget the cluster that provd created, or was to create. Its members keep running.
+        """Forget the cluster that provd created, or was to create. Its nodes keep running.
 
-        One that exists needs its `name`. Raises `Conflict` if an operation runs.
+        For a cluster that exists, `name` must be its name. Raises `Conflict` if an operation runs.
         """
-        has, left = self.access.credentials, []
-        if self.access.created is not None and has.token is not None and has.key is not None:
-            left = [user_remains(has.token.name.partition("!")[0]), key_remains(has.key)]
+        credentials, remains = self.access.credentials, []
+        if self.access.created is not None and credentials.token is not None and credentials.key is not None:
+            remains = [user_remains(credentials.token.name.partition("!")[0]), key_remains(credentials.key)]
 
         def write(change: Change) -> None:
+            """Delete provd's record of the cluster, and log what remains on its nodes."""
             row = created_cluster.get(change.db)
             if row is None:
                 raise Conflict("provd has not created a cluster")
@@ -113,13 +124,16 @@ class ClusterCreator:
             changes = not_undone(change.db)
             forget_cluster(change, self.access.configured_fingerprint)
             if row.exists:
-                message = ". ".join([f"{by} removed the cluster {row.name} from provd", *left, *changes])
+                message = ". ".join([f"{by} removed the cluster {row.name} from provd", *remains, *changes])
                 change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message, level=Level.WARNING))
 
         await self.fleet.change(write)
 
     def _check_no_cluster(self) -> None:
-        """A plan that failed can be replaced."""
+        """Raise `Conflict` if provd has a cluster, or a host is creating one.
+
+        A failed plan can be replaced.
+        """
         if self.access.exists:
             raise Conflict("provd already has a cluster. To add hosts to it, rebuild them")
         planned = self.access.created

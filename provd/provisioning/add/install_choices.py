@@ -1,4 +1,4 @@
-"""What provd proposes for an inspected machine, and what it makes of an operator's choice."""
+"""Helps to propose a file system for an inspected machine, and applies and checks the operator's choices."""
 
 from collections.abc import Sequence
 
@@ -16,32 +16,36 @@ from provd.store.cluster import node_machines
 from provd.store.database import Db
 
 SUBNET = "subnet"
-"""The name of a check."""
+"""The name of the check that `subnet` returns."""
 
 
 def planned_system(config: Config, server_type: ServerType | None, host: Host) -> RootSystem | None:
-    """None: the host has no valid plan."""
+    """Return the file system, RAID level and disk count of the host's plan, or None if it is invalid."""
     plan = plan_or_reason(config, server_type, host)
     return None if isinstance(plan, str) else RootSystem(plan.filesystem, plan.raid, len(plan.disks))
 
 
 def layouts_to_follow(db: Db, config: Config, server_type: ServerType | None, host: Host) -> list[Layout]:
-    """Those of the members, unless somebody has configured file system or disks for `host`."""
+    """Return the disk layouts of the cluster's nodes, on which the proposal for `host` is modeled.
+
+    The list is empty if a file system, a RAID level or several disks are configured for `host`.
+    """
     layers = (host.options, server_type) if server_type is not None else (host.options,)
     if config.install.filesystem != InstallSection().filesystem or any(
-        one.filesystem or one.raid or len(one.disks or ()) > 1 for one in layers
+        layer.filesystem or layer.raid or len(layer.disks or ()) > 1 for layer in layers
     ):
         return []
-    members = {one.name.lower() for one in node_machines.current(db)}
-    return [one.layout for one in hosts.everyone(db) if one.layout and one.hostname in members]
+    node_names = {node.name.lower() for node in node_machines.current(db)}
+    return [other.layout for other in hosts.everyone(db) if other.layout and other.hostname in node_names]
 
 
 def with_system(
     config: Config, server_type: ServerType | None, host: Host, filesystem: str | None, raid: str | None
 ) -> HostOptions:
-    """The options of `host`, which has its disks, for this file system and RAID level.
+    """Return the options of `host` with the chosen file system and RAID level.
 
-    A choice that changes nothing is not saved, so the host keeps following its server type.
+    `host` already has its disks in its options. A choice that does not change the install plan is not saved,
+    so the host keeps following its server type.
     """
     options = host.options
     disks: Sequence[str] = options.disks or ()
@@ -52,13 +56,17 @@ def with_system(
     elif raid is not None:
         options = evolve(options, raid=raid)
     before, after = (
-        planned_system(config, server_type, one) for one in (host, evolve(host, options=options))
+        planned_system(config, server_type, variant) for variant in (host, evolve(host, options=options))
     )
     return host.options if before is not None and before == after else options
 
 
 def subnet(address: StaticAddress | None, lease: StaticAddress | None) -> Check | None:
-    """Whether the new system stays in the network in which the machine got `lease`."""
+    """Return a warning if the static address or its gateway is outside the network of the DHCP lease.
+
+    `lease` is what the machine got during its inspection. A missing lease is a warning too. Returns None if
+    both are inside, or if there is no static address.
+    """
     if address is None:
         return None
     advice = "If that is a mistake, provd cannot reach the new system, and the disks are erased by then."

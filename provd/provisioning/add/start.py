@@ -39,7 +39,7 @@ from provd.store.host_changes import Change, Fleet
 
 WRITE_SECONDS = 20.0
 ANSWERED = ("address", "identity", "name")
-"""The request for the installation answers these checks of a rebuild."""
+"""The names of the rebuild checks that an `InstallRequest` already answers, so they are not shown."""
 
 
 @frozen(kw_only=True)
@@ -67,6 +67,8 @@ class InstallRequest:
 
 @frozen(kw_only=True, eq=False)
 class MachineAdder:
+    """Inspects a new machine, and installs it as the operator requests."""
+
     config: Config
     server_types: ServerTypes
     access: ClusterAccess
@@ -78,12 +80,15 @@ class MachineAdder:
     creator: ClusterCreator
 
     async def inspect_discovered(self, mac: Mac, server_type: str | None, by: str) -> Operation:
-        """Register the machine under a free name, and inspect it. Raises `Refused`, and leaves no host."""
-        if all(one.mac != mac for one in self.fleet.store.read(hosts.sightings)):
+        """Register a discovered machine under a free name, and start its inspection.
+
+        Raises `Refused`, and then leaves no host registered.
+        """
+        if all(sighting.mac != mac for sighting in self.fleet.store.read(hosts.sightings)):
             raise NotFound(f"no machine {mac} was discovered: boot it from the network, or register it")
         if self.fleet.store.read(self.installer_access.find_live_image) is None:
             raise Conflict(f"no machine can boot the live system yet: {self.installer_access.live_problem}")
-        seen = [one for one in self.fleet.store.read(hosts.sightings) if one.mac == mac]
+        seen = [sighting for sighting in self.fleet.store.read(hosts.sightings) if sighting.mac == mac]
         wanted = HostDefinition(mac=mac, server_type=choose_server_type(self.server_types, server_type))
         host = await self.registry.register(wanted, by)
         try:
@@ -95,7 +100,10 @@ class MachineAdder:
             raise
 
     async def inspect(self, host_id: HostId, by: str) -> Operation:
-        """Raises `Conflict` for a machine that may be in use, because a power driver would reset it."""
+        """Start an inspection, which boots the host into the live system to read its hardware and disks.
+
+        Raises `Conflict` for a machine that may be in use, because a power driver would reset it.
+        """
         host = self.fleet.host(host_id)
         lookup = await self.rebuilds.preflight.look_up(host, None)
         if host.state is State.READY or lookup.node(host.hostname) is not None:
@@ -111,37 +119,47 @@ class MachineAdder:
         return await self.operations.start(host_id, Kind.INSPECTION, by)
 
     def configured_system(self, host: Host) -> RootSystem:
-        """What a request without `filesystem` and `raid` installs."""
+        """Return the file system and RAID level that a request without `filesystem` and `raid` installs."""
         planned = planned_system(self.config, self.server_types.of(host), host)
         return planned or RootSystem.on_one_disk(self.config.install.filesystem)
 
     def proposal(self, host: Host, inspection: Inspection) -> Proposal:
+        """Propose a root file system for the inspected machine, based on the configuration and the other
+        nodes.
+        """
         server_type = self.server_types.of(host)
-        members = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
-        return propose(self.configured_system(host), members if self.access.joins(host) else (), inspection)
+        layouts = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
+        return propose(self.configured_system(host), layouts if self.access.joins(host) else (), inspection)
 
     async def check(self, host_id: HostId, request: InstallRequest) -> tuple[RootSystem | None, list[Check]]:
-        """What `install` would install, and the checks that are not OK. Changes nothing. Raises `Refused`."""
+        """Return the root file system that `install` would set up, and the preflight checks that are not OK.
+        It changes nothing. Raises `Refused`.
+        """
         host = self.fleet.host(host_id)
-        inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
+        inspection = self.fleet.store.read(lambda db: _current_inspection(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
-        # The first check spares a node of that name a visit. The second knows the cluster's newest list.
+        # The first check avoids contacting a node of that name. The second uses the cluster's newest list.
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
-        checks = [one for one in run_checks(facts).checks if one.name not in ANSWERED]
-        found = [*checks, subnet(request.address, inspection.lease)]
+        checks = [check for check in run_checks(facts).checks if check.name not in ANSWERED]
+        results = [*checks, subnet(request.address, inspection.lease)]
         system = planned_system(self.config, facts.server_type, facts.host)
-        return system, [one for one in found if one is not None and one.result is not Result.OK]
+        return system, [check for check in results if check is not None and check.result is not Result.OK]
 
     def _options(self, host: Host, request: InstallRequest) -> HostOptions:
+        """Return the host's options with the address, disks, file system and RAID level of the request."""
         chosen = evolve(host, options=evolve(host.options, address=request.address, disks=request.disks))
         return with_system(self.config, self.server_types.of(host), chosen, request.filesystem, request.raid)
 
     async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
-        """Confirm the inspected machine, and rebuild the host. Raises `Refused`: then it stays as it was."""
+        """Confirm the inspected machine, apply the request to the host, and start its installation.
+
+        With `new_cluster`, the host creates that cluster. Raises `Refused`, and then the host stays as it
+        was.
+        """
         if request.new_cluster is not None:
             try:
                 parse_cluster_name(request.new_cluster)
@@ -151,7 +169,7 @@ class MachineAdder:
             raise Invalid(
                 "is only for a new cluster: set `repositories` in the profile instead", "subscription"
             )
-        # A rebuild under the name of a member would remove that member, so the list must be current.
+        # A rebuild under the name of a node would remove that node, so the list must be current.
         lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
         if lookup.node(request.hostname) is not None:
             raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
@@ -172,10 +190,13 @@ class MachineAdder:
     def _prepare(
         self, change: Change, host_id: HostId, request: InstallRequest, by: str
     ) -> tuple[Host, HostIdentity]:
-        """Returns the host and its identity as they were."""
+        """Validate the request, store its name and options, and confirm the inspected machine as the host.
+
+        Returns the host and its identity as they were before, so that the change can be undone.
+        """
         db = change.db
         before, identity = hosts.get(db, host_id), identities.get(db, host_id)
-        inspection = _shown(db, before, request.inspection)
+        inspection = _current_inspection(db, before, request.inspection)
         assert inspection.machine is not None
         _check_disks(inspection, request.disks)
         _check_free(db, before, request)
@@ -191,8 +212,12 @@ class MachineAdder:
         return before, identity
 
 
-def _shown(db: Db, host: Host, operation_id: OperationId) -> Inspection:
-    """Raises `Conflict` unless it is the latest knowledge about the machine."""
+def _current_inspection(db: Db, host: Host, operation_id: OperationId) -> Inspection:
+    """Return the result of the inspection `operation_id`.
+
+    Raises `Conflict` if the host is busy, or unless that inspection has succeeded and is the latest knowledge
+    about the machine.
+    """
     if (busy := operations.busy(db, host)) is not None:
         raise Conflict(busy)
     current = inspections.current(db, host.id)
@@ -204,6 +229,7 @@ def _shown(db: Db, host: Host, operation_id: OperationId) -> Inspection:
 
 
 def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
+    """Raise `Invalid` if no disk is selected, or if a key names a disk that the inspection did not find."""
     known = [inspection.key(disk) for disk in inspection.disks]
     if not keys:
         raise Invalid("select the disk to install on", "disks")
@@ -214,25 +240,29 @@ def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
 
 
 def _check_free(db: Db, host: Host, request: InstallRequest) -> None:
-    """Raises `Invalid` if another machine has the name or the address."""
-    others = [one for one in hosts.everyone(db) if one.id != host.id]
-    members = node_machines.current(db)
-    if request.hostname in {*(one.hostname for one in others), *(one.name.lower() for one in members)}:
+    """Raise `Invalid` if another host or node has the requested name or address."""
+    others = [other for other in hosts.everyone(db) if other.id != host.id]
+    nodes = node_machines.current(db)
+    if request.hostname in {*(other.hostname for other in others), *(node.name.lower() for node in nodes)}:
         raise Invalid(f"another machine is called {request.hostname}: choose another name", "hostname")
     if request.address is None:
         return
     ip = request.address.cidr.ip
-    owners = [one.name for one in members if str(ip) in one.addresses]
+    owners = [node.name for node in nodes if str(ip) in node.addresses]
     owners += [
-        one.hostname
-        for one in others
-        if ip == (one.options.address.cidr.ip if one.options.address else one.ip)
+        other.hostname
+        for other in others
+        if ip == (other.options.address.cidr.ip if other.options.address else other.ip)
     ]
     if owners:
         raise Invalid(f"{ip} is the address of {owners[0]}: choose another one", "address.cidr")
 
 
 def _restore(change: Change, host: Host, identity: HostIdentity) -> None:
+    """Put back the host's earlier name, options and identity after its installation did not start.
+
+    It does nothing if the host has an active operation or was removed.
+    """
     if operations.active_on(change.db, host.id) is None and hosts.some(change.db, [host.id]):
         hosts.rename(change.db, host.id, host.hostname)
         hosts.set_options(change.db, host.id, host.options)

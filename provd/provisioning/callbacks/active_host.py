@@ -1,6 +1,6 @@
-"""The registered host that a machine says it is, and the operation for which it may send requests.
+"""Finds the registered host that a machine claims to be, and the operation for which it may send requests.
 
-Machines are untrusted: a MAC is a name, not a proof.
+Machines are untrusted: a MAC address names a host, but proves nothing.
 """
 
 import hmac
@@ -26,13 +26,16 @@ class ActiveHost:
 
 
 def registered_host(fleet: Fleet, macs: list[Mac]) -> Host | None:
-    """The registered host with one of these MACs. None if several match."""
-    found = fleet.store.read(lambda db: hosts.find_by_mac(db, macs))
-    return found[0] if len(found) == 1 else None
+    """Return the registered host that has one of these MAC addresses, or None unless exactly one matches."""
+    matches = fleet.store.read(lambda db: hosts.find_by_mac(db, macs))
+    return matches[0] if len(matches) == 1 else None
 
 
 def active_host(fleet: Fleet, host_id: HostId) -> ActiveHost:
-    """Raises `MachineRefused` if no operation runs on the host."""
+    """Return the host with its active operation.
+
+    Raises `MachineRefused` if it has none, or if that operation is cleaning up.
+    """
 
     def find(db: Db) -> ActiveHost:
         operation = operations.active_on(db, host_id)
@@ -46,7 +49,10 @@ def active_host(fleet: Fleet, host_id: HostId) -> ActiveHost:
 def authenticated_host(
     fleet: Fleet, host_id: HostId, token: Secret, token_of: Callable[[Operation], Secret]
 ) -> ActiveHost:
-    """Like `active_host`, if `token` is that of the operation. Compares in constant time."""
+    """Return the host with its active operation, if `token` is the one that `token_of` gives for it.
+
+    Otherwise raises `MachineRefused`. The comparison takes constant time.
+    """
     active = active_host(fleet, host_id)
     if not hmac.compare_digest(token_of(active.operation).digest(), token.digest()):
         raise MachineRefused(f"not the token of operation {active.operation.id}")

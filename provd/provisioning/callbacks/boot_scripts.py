@@ -1,7 +1,7 @@
-"""Boot scripts for iPXE and GRUB: what a machine starts next.
+"""Serves the boot scripts for iPXE and GRUB, which tell a machine what to boot next.
 
-Machines are untrusted: a MAC is a name, not a proof. The only secret in these scripts is the URL of the
-installer's files.
+Machines are untrusted: a MAC address names a host, but proves nothing. The only secret in these scripts is
+the URL of the installer's files.
 """
 
 from collections.abc import Callable
@@ -33,15 +33,17 @@ LONGEST_HELLO = 200
 
 @frozen
 class _Offer:
-    """The installer or the live system."""
+    """The installer or live system that a machine may boot, with its operation and the URL of its files."""
 
     operation: Operation
     base_url: str
     live_only: bool
-    """It boots the live system to inspect the machine or to erase disks. Nothing is installed."""
+    """Whether it boots only the live system, to inspect the machine or erase disks. Nothing is installed."""
 
 
 class BootScripts:
+    """Chooses the boot script for each machine that boots by PXE, and records the request."""
+
     def __init__(
         self,
         config: Config,
@@ -63,9 +65,10 @@ class BootScripts:
         """Limits the activity rows, because machines can cause any number of them."""
 
     async def script(self, mac_text: str, address: str, user_agent: str | None, label: str = "") -> str:
-        """The iPXE script for this MAC. Raises `MachineRefused` for an unregistered machine, and records it.
+        """Return the iPXE script that boots a tool, the live system, the installer or the local disk.
 
-        With `pxe.unknown: menu`, unregistered machines get a menu. `user_agent` has the version of iPXE,
+        An unregistered machine is recorded, unless `pxe.unknown` is `ignore`. It gets a menu with
+        `pxe.unknown: menu`, and otherwise raises `MachineRefused`. `user_agent` has the version of iPXE, and
         `label` is the machine's serial number or UUID.
         """
         mac = parse_mac(mac_text)
@@ -75,7 +78,7 @@ class BootScripts:
         version = IpxeVersion.of_user_agent(user_agent)
         client = f"iPXE {version}" if version else "an unknown client"
         self._report(known, Hop.SCRIPT, f"fetched its boot script with {client}", address)
-        await self._confirm_offer(known)
+        await self._refresh_authority(known)
         if (tool := await self._tool_starter.script(known, address)) is not None:
             return tool
         local_boot = known.options.local_boot or LocalBoot.EXIT
@@ -99,13 +102,16 @@ class BootScripts:
         )
 
     async def grub_script(self, mac_text: str, address: str) -> str:
-        """The GRUB script for this MAC, which GRUB requests with Secure Boot. Raises `MachineRefused`."""
+        """Return the GRUB script that boots the live system, the installer or the local disk.
+
+        Machines with Secure Boot request it. Raises `MachineRefused` for an unregistered machine.
+        """
         mac = parse_mac(mac_text)
         known = registered_host(self._fleet, [mac])
         if known is None:
             raise MachineRefused(f"{mac} is not registered")
         self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address)
-        await self._confirm_offer(known)
+        await self._refresh_authority(known)
         offer = await self._offer(known, address)
         if offer is None:
             return grub.local_disk_script(known.hostname)
@@ -119,8 +125,11 @@ class BootScripts:
             arguments=arguments,
         )
 
-    async def _confirm_offer(self, host: Host) -> None:
-        """provd may have just started. A machine that boots its disk anyway does not wait for the cluster."""
+    async def _refresh_authority(self, host: Host) -> None:
+        """Check again whether this provd may act, if the host is about to boot anything but its local disk.
+
+        provd may have just started. A machine that boots its disk anyway does not wait for the cluster.
+        """
         if (
             self._fleet.offers_installer(host)
             or self._installer_access.live_task_of(host) is not None
@@ -129,7 +138,10 @@ class BootScripts:
             await self._fleet.authority.look()
 
     async def _offer(self, host: Host, address: str) -> _Offer | None:
-        """What the machine may start now. None: it boots from its disk. Records the request."""
+        """Record the script request, and return the installer or live system that the machine may boot.
+
+        None means that it boots from its local disk.
+        """
         if (live := self._installer_access.live_task_of(host)) is not None:
             self._live_script_fetched(host, address)
             return _Offer(live, self._installer_access.base_url(live), live_only=True)
@@ -143,14 +155,18 @@ class BootScripts:
         return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
 
     def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.Form:
+        """Choose how the iPXE script loads the installer: via the live system, or in a form that iPXE
+        supports.
+        """
         if self._config.proxmox.installer_url:
             return scripts.Form.SEPARATE  # other web servers have only the three files of Proxmox's tool
         return scripts.Form.LIVE if self._starts_live(operation) else scripts.form_for(version)
 
     def _starts_live(self, operation: Operation) -> bool:
-        """After a live system that got stuck, the boot loader downloads the ISO itself.
+        """Whether the installer is started through the live system, and not directly by the boot loader.
 
-        If that fails too, the live system gets another turn. A hardware test is never skipped.
+        After a live system got stuck, the boot loader downloads the ISO itself, which is logged. If that
+        fails too, the live system is tried again. A hardware test is never skipped.
         """
         if self._config.proxmox.installer_url:
             return False
@@ -162,6 +178,7 @@ class BootScripts:
         return self._installer_access.boot_mode_of(operation) is BootMode.LIVE
 
     def _note_direct_boot(self, operation: Operation) -> None:
+        """Log a rate-limited warning that this boot skips the live system, which got stuck before."""
         if self._scripts.allows((operation.host_id, "direct boot")):
             self._fleet.note_soon(
                 NewActivity(
@@ -174,6 +191,7 @@ class BootScripts:
             )
 
     def _live_script_fetched(self, host: Host, address: str) -> None:
+        """Log that the host fetched the boot script for the live system, at most once a minute."""
         if self._scripts.allows((host.id, "live system")):
             message = f"{address} fetched its boot script: live system"
             self._fleet.note_soon(
@@ -181,7 +199,10 @@ class BootScripts:
             )
 
     async def _script_fetched(self, host: Host, address: str) -> Host:
-        """Save a state change before the response. Other activity rows can be written later."""
+        """Record that the host fetched its boot script, and return the host in its resulting state.
+
+        A state change is saved before the response. Other activity rows can be written later.
+        """
         boots = self._fleet.boots(host)
         message = f"{address} fetched its boot script: {boots}"
         if boots is Boots.INSTALLER and advance(host.state, Fact.SCRIPT_FETCHED) is not host.state:
@@ -193,6 +214,10 @@ class BootScripts:
         return host
 
     def _script_for_unknown_machine(self, mac: Mac, address: str, label: str) -> str:
+        """Record an unregistered machine and return its iPXE menu, as far as `pxe.unknown` allows.
+
+        Raises `MachineRefused` unless that setting is `menu`.
+        """
         unknown = self._config.pxe.unknown
         if unknown is not Unknown.IGNORE:
             message = "requested an iPXE script"
@@ -202,7 +227,11 @@ class BootScripts:
         return scripts.unknown_script(mac=mac, base_url=self._config.server.public_url)
 
     def hello(self, mac_text: str, address: str, about: str) -> str:
-        """The menu of an unregistered machine requests to list it. `about` is its description."""
+        """Record that an unregistered machine asks, from its boot menu, to be registered.
+
+        Returns the iPXE script that confirms it. `about` is the machine's description of itself. Raises
+        `MachineRefused` if the machine cannot have got the menu.
+        """
         mac = parse_mac(mac_text)
         if self._config.pxe.unknown is not Unknown.MENU or registered_host(self._fleet, [mac]) is not None:
             raise MachineRefused(f"{mac} got no menu that could send this request")
@@ -211,10 +240,12 @@ class BootScripts:
         return scripts.listed_script(mac)
 
     def _report(self, host: Host, hop: Hop, message: str, address: str) -> None:
+        """Record a contact from the host in its boot progress."""
         self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
 
 
 def parse_mac(text: str) -> Mac:
+    """Parse a MAC address that a machine has sent. Raises `MachineRefused` if it is not valid."""
     try:
         return Mac.parse(text)
     except Invalid as exc:

@@ -1,6 +1,6 @@
 """Decides which disks the installer erases, from what the machine reports before it gets its answer file.
 
-The live system repeats its inspection until the disks are clear (its inspect.sh). The
+The live system (its `tasks/inspect.sh`) repeats its inspection until it is clear which disks to erase. The
 relay sends the installer's own list. If provd would have to guess, it asks an operator.
 """
 
@@ -44,6 +44,8 @@ ERASE, INSTALL, WAIT = "erase", "install", "wait"
 
 @frozen(eq=False)
 class DiskReports:
+    """Updates each installation's disk selection from the machine's reports and the operator's choice."""
+
     fleet: Fleet
     deadlines: HostDeadlines
     plan_of: Callable[[Host], InstallPlan | str]
@@ -51,7 +53,9 @@ class DiskReports:
     """Limits the writes, because machines can send any number of lists."""
 
     def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
-        """A rebuild that an older provd has started gets the disks that its checks have shown."""
+        """Return the operation's stored selection of disks to erase, or else derive one from the install
+        plan. So a rebuild that an older provd has started gets the disks that its checks have shown.
+        """
         if (stored := disk_selections.find(db, active.operation.id)) is not None:
             return stored
         plan = self.plan_of(active.host)
@@ -60,33 +64,43 @@ class DiskReports:
         return DiskSelection.shown(() if isinstance(plan, str) else plan.disks, known)
 
     def _read(self, active: ActiveHost) -> DiskSelection:
+        """Read the operation's current disk selection from the database."""
         return self.fleet.store.read(lambda db: self.selection(db, active))
 
     def network_entries(self, active: ActiveHost) -> tuple[int, ...]:
+        """Return the numbers of the UEFI entries for PXE boot that led the boot order before installing."""
         return self._read(active).network_entries
 
     async def restarted(self, active: ActiveHost) -> None:
-        """The kernel names of the last boot mean nothing any more."""
+        """Mark the reported disk lists as outdated after a reboot, because kernel names can change."""
         await self._update(active, DiskSelection.after_restart)
 
     async def inspected(self, active: ActiveHost, body: bytes) -> str:
-        """The response to the live system: `wait`, `erase` with the devices that it must erase itself, or
-        `install` with those that the installer will erase."""
+        """Update the disk selection from the live system's inspection report, and return its next command.
+
+        That is `wait`, `erase` with the devices that it must erase itself, or `install` with those that the
+        installer will erase.
+        """
         info = parse_live_info(body)
-        found = DiskList(
+        disk_list = DiskList(
             tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot)
         )
         known = self.fleet.store.read(lambda db: identities.get(db, active.host.id)).known
         stored, plan = self._read(active), self.plan_of(active.host)
         # The request for the answer file decides about another machine, and about disks without a driver.
-        if compare(known, info.identity) is Match.OTHER or not found.disks or stored.needs_installer(found):
+        if (
+            compare(known, info.identity) is Match.OTHER
+            or not disk_list.disks
+            or stored.needs_installer(disk_list)
+        ):
             return INSTALL
 
         def step(before: DiskSelection) -> DiskSelection:
+            """Return the selection updated with the reported disks, boot entries and planned system."""
             if not isinstance(plan, str):
                 system = NewSystem.of(plan, info.bios, before.chosen, before.chosen_from.disks)
                 before = evolve(before, system=system)
-            return evolve(before.after_list(found), network_entries=info.network_entries)
+            return evolve(before.after_list(disk_list), network_entries=info.network_entries)
 
         if step(stored) != stored and not self._lists.allows(active.host.id):
             return WAIT
@@ -94,10 +108,10 @@ class DiskReports:
         if selection.question:
             return WAIT
         order, disks = (ERASE, selection.pending) if selection.pending else (INSTALL, selection.erased)
-        return " ".join([order, *(one.device for one in disks)])
+        return " ".join([order, *(disk.device for disk in disks)])
 
     async def listed(self, active: ActiveHost, udev: UdevInfo) -> None:
-        """Keep the installer's list for its request of the answer file."""
+        """Store the installer's own list of disks, for use when it requests the answer file. Rate-limited."""
         if self._lists.allows(active.host.id):
             await self._update(
                 active,
@@ -107,9 +121,12 @@ class DiskReports:
             )
 
     async def for_answer(self, active: ActiveHost) -> DiskSelection:
-        """Wait for what is still missing, as long as the installer waits for its answer file."""
+        """Return the disk selection for the answer file, after a short wait for the disk list and the
+        operator. Both waits together are shorter than the installer waits for its answer file.
+        """
 
         def is_complete(now: DiskSelection) -> bool:
+            """Whether the selection needs no further disk list from the installer."""
             inspected = now.current and bool(serial_filter(now)) and not now.is_provisional
             return inspected or now.installer_disks is not None or not now.expects_list
 
@@ -120,6 +137,7 @@ class DiskReports:
         return self._read(active)
 
     async def _wait(self, active: ActiveHost, done: Callable[[DiskSelection], bool], seconds: float) -> None:
+        """Wait until `done` is true for the disk selection, or until `seconds` have passed."""
         with trio.move_on_after(seconds):
             while not done(self._read(active)):
                 await self.fleet.change_signal.next().wait()
@@ -133,13 +151,17 @@ class DiskReports:
         erase_too: Sequence[str] = (),
         keep: Sequence[str] = (),
     ) -> None:
-        """An operator's answer. Raises `Conflict` if provd did not ask, and `Invalid`."""
+        """Apply the operator's choice of the disks to install on (`keys`), to erase too, and to keep.
+
+        Raises `Conflict` if provd did not ask, or if the choice may erase protected volumes or final backups.
+        Raises `Invalid` for a wrong `hostname` or choice.
+        """
         operation = self.fleet.store.read(lambda db: operations.get(db, operation_id))
         if hostname != operation.hostname:
             raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
         active = ActiveHost(self.fleet.host(operation.host_id), operation)
-        set_aside = self.fleet.store.read(unfinished_steps.guests_with_paused_replication)
-        vmids = sorted(vmid for name, vmid in set_aside if name == active.host.hostname)
+        paused = self.fleet.store.read(unfinished_steps.guests_with_paused_replication)
+        vmids = sorted(vmid for name, vmid in paused if name == active.host.hostname)
         old = self.fleet.store.read(lambda db: failback.old_volumes(db, active.host.id))
         waiting = sorted(self.fleet.store.read(lambda db: final_backup.of(db, active.host.id)))
         attempts = self.fleet.store.read(
@@ -147,9 +169,17 @@ class DiskReports:
         )
 
         def decide(before: DiskSelection) -> DiskSelection:
+            """Return the selection with the operator's choice.
+
+            Raises `Conflict` if that may erase protected data.
+            """
             after = before.decided(keys, erase_too, keep)
             # Such a disk had no volumes then, and the system on it has never been in the cluster.
-            own = [disk for one in attempts for disk in after.latest.find_all(one.erased_unused, one.latest)]
+            own = [
+                disk
+                for attempt in attempts
+                for disk in after.latest.find_all(attempt.erased_unused, attempt.latest)
+            ]
             erased = [disk for disk in after.added_to(before) if disk not in own]
             if losses := [
                 *_lost_copies(active.host, vmids, erased),
@@ -171,9 +201,16 @@ class DiskReports:
         machine: str = "",
         by: str = "",
     ) -> DiskSelection:
-        """Raises `MachineRefused` once the answer file was sent. `machine` and `by` are for the log."""
+        """Apply `step` to the stored disk selection, log what changed, and return the result.
+
+        Raises `MachineRefused` for a change after the answer file was sent. `machine` and `by` are for the
+        log.
+        """
 
         def write(change: Change) -> DiskSelection:
+            """Store the new selection, extend the deadline at the first question to the operator, and log
+            changes.
+            """
             host = hosts.get(change.db, active.host.id)
             if (
                 not self.fleet.offers_installer(host)
@@ -188,7 +225,7 @@ class DiskReports:
             if machine and after.seen != before.seen:
                 _note(change, host, Event.HOST_INSPECTED, f"{machine}; disks: {_listed(after.latest.disks)}")
             if after.question and after.question != before.question:
-                _note(change, host, Event.DISKS_UNDECIDED, _ask(active, after), Level.WARNING)
+                _note(change, host, Event.DISKS_UNDECIDED, _question_message(active, after), Level.WARNING)
             elif after.erased and (before.question or (after.current and not before.current)):
                 _note_selected(change, host, after, by)
             for disk in after.latest.find_all(before.erase_too, before.chosen_from):
@@ -204,7 +241,7 @@ class DiskReports:
 
 
 def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotInstall | None:
-    """The error if the installer's report names other disks than the selected ones."""
+    """Return an error if the installer's report names other disks than the selected ones, else None."""
     if selection.is_confirmed_by(reported):
         return None
     used = ", ".join(disk.described for disk in reported if disk.system)
@@ -216,8 +253,11 @@ def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotI
 
 
 def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
-    """`vmids` are the guests whose copies are set aside. The checks have not seen these disks."""
-    if vmids and (disks := [one for one in erased if may_have_zfs(one.contents)]):
+    """Yield an objection if a disk in `erased` may hold a protected replica of one of the guests `vmids`.
+
+    The preflight checks have not seen these disks.
+    """
+    if vmids and (disks := [disk for disk in erased if may_have_zfs(disk.contents)]):
         copies = " and ".join(f"the copy of guest {vmid}" for vmid in vmids)
         commands = " and ".join(
             f"`provd host unfinished {host.hostname} "
@@ -232,8 +272,11 @@ def _lost_copies(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> It
 
 
 def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) -> Iterator[str]:
-    """Whoever replaces a node has given up those on its system disk."""
-    if erased and (names := [one.volume.name for one in old if not one.volume.may_be_dead]):
+    """Yield an objection if the disks in `erased` may hold old volumes of rescued guests.
+
+    Volumes on the dead system disk do not count: replacing the node has discarded them.
+    """
+    if erased and (names := [spare.volume.name for spare in old if not spare.volume.may_be_dead]):
         commands = " and ".join(f"`provd host volumes {host.hostname} --give-up {name}`" for name in names)
         yield (
             f"old volumes of rescued guests may be on {_listed(erased)}. They can have data that no backup "
@@ -242,8 +285,11 @@ def _lost_old_volumes(host: Host, old: Sequence[Spare], erased: Sequence[Disk]) 
 
 
 def _lost_final_backups(vmids: Sequence[int], erased: Sequence[Disk]) -> Iterator[str]:
-    """`vmids` are the guests that sit out. They have nothing that they need on the old system disk."""
-    disks = [one for one in erased if not installer_pools(one.contents)]
+    """Yield an objection if a disk in `erased` may hold the final backups or volumes of the guests `vmids`.
+
+    These guests need nothing on the old system disk.
+    """
+    disks = [disk for disk in erased if not installer_pools(disk.contents)]
     if vmids and disks:
         yield (
             f"{_listed(disks)} may have the final backups or volumes of these guests: "
@@ -251,7 +297,8 @@ def _lost_final_backups(vmids: Sequence[int], erased: Sequence[Disk]) -> Iterato
         )
 
 
-def _ask(active: ActiveHost, selection: DiskSelection) -> str:
+def _question_message(active: ActiveHost, selection: DiskSelection) -> str:
+    """Return the log message that asks the operator to decide about the disks, and says where to answer."""
     restart = ", then restart the machine" if selection.needs_restart else ""
     answer = "Answer" if selection.obstacles else "Select the disk to erase"
     return (
@@ -261,6 +308,7 @@ def _ask(active: ActiveHost, selection: DiskSelection) -> str:
 
 
 def _note_selected(change: Change, host: Host, selection: DiskSelection, by: str) -> None:
+    """Log which disks will be erased and kept, and warn of what the new system changes on the kept ones."""
     who = f"{by} selected" if by else "the installer will erase"
     too = f". The live system will erase {_listed(selection.pending)}" if selection.pending else ""
     keep = f". Kept although it is in the way: {_listed(selection.keep)}" if selection.keep else ""
@@ -272,8 +320,10 @@ def _note_selected(change: Change, host: Host, selection: DiskSelection, by: str
 
 
 def _listed(disks: Sequence[Disk]) -> str:
+    """Describe the disks in one line, and mark those that are blank."""
     return "; ".join(disk.detailed + (": blank" if disk.blank else "") for disk in disks)
 
 
 def _note(change: Change, host: Host, event: Event, message: str, level: Level = Level.INFO) -> None:
+    """Add an entry for the host to the activity log."""
     change.note(NewActivity(event=event, message=message, level=level, host_id=host.id))

@@ -1,4 +1,4 @@
-"""Keeps the answer file from a member that has got a guest, or has joined again, since it passed the gate."""
+"""Withholds the answer file from a node that has got a guest, or has rejoined, since its ok-to-stop check."""
 
 from contextlib import suppress
 
@@ -17,13 +17,19 @@ from provd.store.host_changes import Fleet
 
 @frozen(eq=False)
 class GuestCheck:
+    """The last check of the cluster before a node gets the answer file that erases it."""
+
     fleet: Fleet
     admin: ClusterAdmin
     passwords: ClusterPasswords
     runner: Operations
 
     async def objection(self, operation: Operation) -> str:
-        """Empty: there is none. A new guest also fails the operation."""
+        """Return why the node must not get its answer file, or an empty text if it may.
+
+        If the node has a new guest, this also fails the operation. If the cluster lists the removed node
+        again, it pauses all operations.
+        """
         password = self.passwords.of(operation.id)
         context = OperationContext(fleet=self.fleet, operation=operation, password=password)
         if await self._is_listed_again(context):
@@ -42,7 +48,11 @@ class GuestCheck:
         return str(error)
 
     async def _is_listed_again(self, context: OperationContext) -> bool:
-        """Then a copy of this provd has finished the operation, and nothing has told this one."""
+        """Whether the cluster lists the node although this operation has removed it.
+
+        Then another instance of this provd has finished the operation without its knowledge. False if the
+        cluster does not respond.
+        """
         departure = context.departure
         if departure is not None and context.has_left and not departure.keep_entry:
             with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):

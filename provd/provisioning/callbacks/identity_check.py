@@ -18,6 +18,8 @@ from provd.system.rate_limit import RateLimit
 
 
 class MachineIdentity:
+    """Refuses requests from machines that use a host's MAC address, but are not that host."""
+
     def __init__(
         self,
         fleet: Fleet,
@@ -34,10 +36,10 @@ class MachineIdentity:
         """Limits the activity rows, because machines can cause any number of them."""
 
     def foreign_sender(self, host: Host, links: Collection[Mac], address: str) -> Mac | None:
-        """The network card that sent a request for `host`, if it belongs to another machine.
+        """Return the MAC address that sent a request for `host` if it belongs to another machine, else None.
 
-        `links` are the other network cards that the machine says it has. They do not count if they belong to
-        another host.
+        `links` are the other NICs that the machine says it has. They do not count if they belong to another
+        host.
         """
         sender = self._other_sender(address, host.mac)
         if sender is None or not is_own_url(self._public_url):  # a reverse proxy may have sent the request
@@ -46,24 +48,24 @@ class MachineIdentity:
         return sender if sender not in links or any(owner.id != host.id for owner in owners) else None
 
     async def check_no_member(self, host: Host, machine: Identity, address: str) -> None:
-        """Raises `MachineRefused` if the machine is a cluster member that the checks did not expect.
+        """Raise `MachineRefused`, and log a warning, if the machine is a node that the checks did not expect.
 
-        Only now does provd see all of its cards and serial numbers.
+        Only with this request does provd see all of its NICs and serial numbers.
         """
         read = self._fleet.store.read
-        found = recognize(read(node_machines.everyone), host.hostname, host.mac, machine, [address])
-        if found is None:
+        recognized = recognize(read(node_machines.everyone), host.hostname, host.mac, machine, [address])
+        if recognized is None:
             return
-        member = found.member
-        if member.former:  # If the checks have found it too, an operator has overridden them.
+        node = recognized.member
+        if node.former:  # If the checks have found it too, an operator has overridden them.
             expected = read(lambda db: node_machines.of_host(db, host))
-            if expected is not None and expected.member == member:
+            if expected is not None and expected.member == node:
                 return
-        elif member.is_called(host.hostname) or await self._members.is_running(member):
+        elif node.is_called(host.hostname) or await self._members.is_running(node):
             return
-        problem = f"is {member}: both have {found.evidence}"
+        problem = f"is {node}: both have {recognized.evidence}"
         if self._alarms.allows(host.id):
-            proof = f"run `provd cluster forget {member.name}`" if member.former else f"start {member.name}"
+            proof = f"run `provd cluster forget {node.name}`" if node.former else f"start {node.name}"
             await self._fleet.note(
                 NewActivity(
                     event=Event.HOST_OTHER_MACHINE,
@@ -76,9 +78,10 @@ class MachineIdentity:
         raise MachineRefused(problem)
 
     async def check_known(self, host: Host, machine: Identity, address: str) -> None:
-        """A known host is not erased if its MAC now belongs to another machine, unless an operator agrees.
+        """Raise `MachineRefused` if the machine is another node, or differs from the host's known hardware.
 
-        Raises `MachineRefused`.
+        A known host is not erased if its MAC address belongs to another machine, unless an operator accepts
+        that machine. It is recorded for that decision.
         """
         await self.check_no_member(host, machine, address)
         identity = self._fleet.store.read(lambda db: identities.get(db, host.id))
@@ -86,7 +89,7 @@ class MachineIdentity:
         if known is None or compare(known, machine) is not Match.OTHER:
             return
         if identity.undecided != machine:
-            await self._alarm(
+            await self._record_mismatch(
                 host,
                 lambda before: before.after_request(machine),
                 lambda _: NewActivity(
@@ -101,12 +104,14 @@ class MachineIdentity:
         raise MachineRefused(f"not the known machine of {host.hostname}")
 
     async def refuse_second(self, host: Host, served: ServedAnswer, machine: Identity, address: str) -> None:
-        """If two machines use the host's MAC, provd cannot know which one is the host. The join waits.
+        """Record that a second machine has requested the host's answer file, and raise `MachineRefused`.
 
-        Raises `MachineRefused`.
+        If two machines use the host's MAC address, provd cannot know which one is the host. The join waits
+        for the operator.
         """
 
         def describe(identity: HostIdentity) -> NewActivity:
+            """Build the log entry that names both machines."""
             first = identity.undecided.described if identity.undecided is not None else "a machine"
             return NewActivity(
                 event=Event.HOST_SECOND_MACHINE,
@@ -117,15 +122,17 @@ class MachineIdentity:
                 host_id=host.id,
             )
 
-        await self._alarm(host, HostIdentity.after_second_machine, describe)
+        await self._record_mismatch(host, HostIdentity.after_second_machine, describe)
         raise MachineRefused(f"another machine got the answer file of {host.hostname}")
 
-    async def _alarm(
+    async def _record_mismatch(
         self,
         host: Host,
         step: Callable[[HostIdentity], HostIdentity],
         describe: Callable[[HostIdentity], NewActivity],
     ) -> None:
+        """Update the host's identity with `step`, and log the entry that `describe` builds. Rate-limited."""
+
         def write(change: Change) -> None:
             change.note(describe(identities.update(change.db, host.id, step)))
 

@@ -1,7 +1,7 @@
 """Records what the live system of an inspection reports (provd/baremetal/live_system/guest/tasks/inspect.sh).
 
-The machine repeats its report after the operation has ended. That is how it learns when to restart into the
-installer, so that nobody has to walk to it again.
+The machine repeats its report after the operation has ended. That is how it learns when to reboot into the
+installer, so that nobody has to reboot it by hand.
 """
 
 import hmac
@@ -45,7 +45,10 @@ class InspectionReports:
     wipe_reports: WipeReports
 
     async def report(self, host_id: HostId, token: Secret, body: bytes, address: str) -> str:
-        """The response to the live system. Raises `MachineRefused`, which ends its task."""
+        """Authenticate an inspection report, record the first one, and tell the live system to `wait` or
+        `boot`. It boots once an installer or another live task is ready for it. Raises `MachineRefused`,
+        which ends its task.
+        """
         read = self.fleet.store.read
         operation_id = read(lambda db: inspections.latest(db, host_id))
         if operation_id is None or not hmac.compare_digest(
@@ -74,7 +77,7 @@ class InspectionReports:
 
 
 def _lease(body: bytes) -> StaticAddress | None:
-    """None if it lacks the gateway or a DNS server."""
+    """Return the DHCP lease in an inspection report, or None if it lacks the gateway or a DNS server."""
     document = parse_json(body)
     with suppress(Invalid, input_parser.InputErrors):
         return input_parser.parse(
@@ -86,6 +89,10 @@ def _lease(body: bytes) -> StaticAddress | None:
 def _record(
     change: Change, host: Host, operation_id: OperationId, info: LiveInfo, lease: StaticAddress | None
 ) -> None:
+    """Store the reported machine, disks and lease as the inspection's result and as the host's hardware.
+
+    It does nothing if the inspection has a result already, or has ended.
+    """
     before = inspections.get(change.db, operation_id)
     if before.machine is not None or not operations.get(change.db, operation_id).active:
         return
@@ -95,7 +102,7 @@ def _record(
     )
     inspections.put(change.db, operation_id, after)
     hosts.set_found(change.db, host.id, None, info.memory_mib)
-    found = Hardware(
+    hardware = Hardware(
         identity="",
         product=machine.product,
         installer=ASSUMED_RELEASE,
@@ -104,7 +111,7 @@ def _record(
         memory_mib=info.memory_mib,
         bios=info.bios,
     )
-    replace_hardware(change, host.id, found)
+    replace_hardware(change, host.id, hardware)
     disks = "; ".join(disk.detailed for disk in machine.disks) or "none"
     message = f"{info.described}; disks: {disks}"
     change.note(NewActivity(event=Event.HOST_INSPECTED, message=message, host_id=host.id))

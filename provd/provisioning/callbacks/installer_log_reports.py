@@ -29,7 +29,10 @@ class InstallerLogReports:
     """Limits the activity rows, because machines can cause any number of them."""
 
     async def report(self, active: ActiveHost, body: bytes, address: str) -> None:
-        """Raises `MachineRefused` if the sender does not run the installer of this operation."""
+        """Store the uploaded installer log, log its progress, and fail the operation if it shows an error.
+
+        Raises `MachineRefused` if the sender does not run the installer of this operation.
+        """
         host, operation = active.host, active.operation
         if not self._is_installer(active, address):
             raise MachineRefused(f"{address} does not run the installer of {host.hostname}")
@@ -37,7 +40,7 @@ class InstallerLogReports:
         log = parse_log(text)
         before = parse_log(self.fleet.store.read(lambda db: installer_logs.of(db, operation.id)))
         await self.fleet.change(lambda change: installer_logs.put(change.db, operation.id, text))
-        if (row := _news(host.id, before, log)) is not None and self._rows.allows(operation.id):
+        if (row := _progress_entry(host.id, before, log)) is not None and self._rows.allows(operation.id):
             await self.fleet.note(row)
         if log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
             await self.runner.fail(operation.id, _no_answer(host.hostname, log))
@@ -45,7 +48,11 @@ class InstallerLogReports:
             await self.runner.fail(operation.id, _failure(host.hostname, log))
 
     def _is_installer(self, active: ActiveHost, address: str) -> bool:
-        """Anyone with the host's MAC can get the relay's token, but only one machine got the answer file."""
+        """Whether the request from `address` comes from the machine that runs this operation's installer.
+
+        Anyone with the host's MAC address can get the relay's token, but only one machine got the answer
+        file.
+        """
         if active.host.state is State.PXE_BOOTED:
             return self.identity.foreign_sender(active.host, (), address) is None
         answer = self.fleet.store.read(lambda db: operations.answer(db, active.operation.id))
@@ -53,7 +60,8 @@ class InstallerLogReports:
         return is_running and answer is not None and answer.address == address
 
 
-def _news(host_id: HostId, before: InstallerLog, log: InstallerLog) -> NewActivity | None:
+def _progress_entry(host_id: HostId, before: InstallerLog, log: InstallerLog) -> NewActivity | None:
+    """Return an activity entry if the installer has reached the next 10 percent since `before`, else None."""
     if _row_number(log) <= _row_number(before):
         return None
     message = f"installer at {log.percent}%: {log.step}".removesuffix(": ")
@@ -61,10 +69,12 @@ def _news(host_id: HostId, before: InstallerLog, log: InstallerLog) -> NewActivi
 
 
 def _row_number(log: InstallerLog) -> int:
+    """Return the installer's progress in whole steps of `PERCENT_PER_ROW`, or -1 if the log shows none."""
     return -1 if log.percent is None else log.percent // PERCENT_PER_ROW
 
 
 def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
+    """Build the error for an installer that could not fetch its answer file."""
     return CannotInstall(
         f"The installer got no answer file: {log.error}",
         evidence=[f"The installer itself has not touched any disk of {hostname}, and waits in a shell."],
@@ -78,6 +88,7 @@ def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
 
 
 def _failure(hostname: str, log: InstallerLog) -> CannotInstall:
+    """Build the error for a failed installer, which says whether it has written to the disks."""
     if log.wrote_nothing:
         disks = f"It stopped before it wrote to a disk of {hostname}."
     elif log.percent:

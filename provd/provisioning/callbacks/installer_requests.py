@@ -1,8 +1,8 @@
 """Gives installers their answer file and their first-boot script.
 
-Machines are untrusted. A MAC is a name, not a proof. An answer file is sent only if an operator has started a
-rebuild of this host, and all later requests need the machine token in that file. Other requests raise
-`MachineRefused`, always with the same response, and change nothing.
+Machines are untrusted: a MAC address names a host, but proves nothing. An answer file is sent only if an
+operator has started a rebuild of this host, and all later requests need the machine token in that file. Other
+requests raise `MachineRefused`, always with the same response, and change nothing.
 
 The answer file makes the installer erase disks. **Disarm first, send second**: it is sent only after the
 transaction that changes the host to `installing` is on disk, and in that state no machine gets an installer.
@@ -61,7 +61,10 @@ from provd.system.rate_limit import RateLimit
 
 RESEND_FOR = timedelta(minutes=2)
 RESEND_TIMES = 3
-"""The response can get lost. The installer requests it once, but an operator can restart it."""
+"""How often the answer file is sent at most, because the response can get lost.
+
+The installer requests it once, but an operator can restart it.
+"""
 
 SCRIPT_FOR = timedelta(minutes=5)
 """How long after the answer file the installer can download the first-boot script. It does so at once, and
@@ -106,11 +109,11 @@ class InstallerRequests:
         self.reports = NewSystemReports(fleet, runner, self.tokens, disks, heard, self._parsers)
 
     async def answer(self, body: bytes, address: str, authorization: str | None = None) -> bytes:
-        """The answer file for the machine that sent `body`. The installer is no longer offered when this
-        returns.
+        """Verify the machine that sent its system information in `body`, and return its answer file.
 
-        New installers send the token from the ISO of the operation in `authorization`. Raises `BadDocument`,
-        and `MachineRefused` if the machine is not waiting for an installation.
+        The installer is no longer offered when this returns. New installers send the token from the ISO of
+        the operation in `authorization`. Raises `BadDocument`, and `MachineRefused` if the machine is not
+        waiting for an installation.
         """
         machine = await trio.to_thread.run_sync(parse_system_info, body, limiter=self._parsers)
         host = registered_host(self._fleet, [link.mac for link in machine.links])
@@ -124,11 +127,11 @@ class InstallerRequests:
             raise MachineRefused("no registered host has one of these MACs")
         active = active_host(self._fleet, host.id)
         if not self._installer_access.has_iso_token(active.operation, authorization):
-            self._refused(host, f"{address} requested an answer file without the token from the ISO")
+            self._log_refusal(host, f"{address} requested an answer file without the token from the ISO")
             raise MachineRefused(f"not the bearer token of operation {active.operation.id}")
         if sender := self.identity.foreign_sender(host, [link.mac for link in machine.links], address):
             reason = f"the request came from the network card {sender}, which is not in {host.hostname}"
-            self._refused(host, f"{address} requested an answer file", reason)
+            self._log_refusal(host, f"{address} requested an answer file", reason)
             raise MachineRefused(reason)
         served = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
         if served is not None and served.machine != machine.digest:
@@ -139,21 +142,27 @@ class InstallerRequests:
             await self.check_state()
             await self.identity.check_known(host, machine.identity, address)
             if reason := await self._guests.objection(active.operation):
-                self._refused(host, f"{address} requested an answer file", reason)
+                self._log_refusal(host, f"{address} requested an answer file", reason)
                 raise MachineRefused(reason)
             return await self._answer_once(active, machine, address)
-        self._refused(host, f"{address} requested an answer file")
+        self._log_refusal(host, f"{address} requested an answer file")
         raise MachineRefused(f"{host.hostname} is {host.state}")
 
     async def check_state(self) -> None:
-        """Before an erasure. Pauses all operations and raises `MachineRefused` if provd may be outdated."""
+        """Pause all operations and raise `MachineRefused` if provd's database may be outdated.
+
+        Call it before anything is erased.
+        """
         await self._fleet.authority.look()
         if reason := self._fleet.authority.refusal or await self._clock_problem():
             await self._runner.pause(reason)
             raise MachineRefused(reason)
 
     async def _clock_problem(self) -> str:
-        """A VM that was rolled back while it ran has an old clock, and does not know what happened since."""
+        """Return a message if provd's clock differs too much from the cluster's, else an empty text.
+
+        A VM that was rolled back while it ran has an old clock, and does not know what happened since.
+        """
         difference = await self._clock_difference()
         if difference is None or abs(difference) <= CLOCK_TOLERANCE:
             return ""
@@ -161,6 +170,10 @@ class InstallerRequests:
         return f"the clock of provd's machine differs from the cluster's by {apart}"
 
     async def _answer_once(self, active: ActiveHost, machine: SystemInfo, address: str) -> bytes:
+        """Build the answer file for the first request, change the host to `installing`, and return the file.
+
+        Raises `MachineRefused` if no valid file can be built, or if the host has stopped waiting for it.
+        """
         host, operation = active.host, active.operation
         server = answer_server(self._config)
         api = f"{server.url}/api/hosts/{host.id}"
@@ -186,12 +199,15 @@ class InstallerRequests:
                 raise CannotInstall(f"the installer would reject the answer file: {'; '.join(wrong)}")
         except (CannotInstall, Invalid) as exc:
             # The rebuild goes on: anyone can send a request with this MAC.
-            self._refused(host, f"{address} requested an answer file", str(exc))
+            self._log_refusal(host, f"{address} requested an answer file", str(exc))
             raise MachineRefused(str(exc)) from exc
 
         doubt = route_warning(machine, nic, self._mac_of(address)) if plan.address is None else None
 
         def disarm(change: Change) -> None:
+            """Record that the answer file is sent, which ends the offer of the installer, and store it
+            encrypted.
+            """
             # Check again inside the transaction: only one of several parallel requests succeeds.
             armed = self._may_be_answered(hosts.get(change.db, host.id), State.PXE_BOOTED)
             if not armed or not operations.get(change.db, operation.id).active:
@@ -227,7 +243,10 @@ class InstallerRequests:
         return answer.encode()
 
     async def _answer_again(self, active: ActiveHost, served: ServedAnswer | None, address: str) -> bytes:
-        """Repeat the response for the same machine a few times within a short time, in case it was lost."""
+        """Return the stored answer file again, in case the first response was lost.
+
+        Raises `MachineRefused` for another address, after `RESEND_TIMES` responses, or after `RESEND_FOR`.
+        """
         operation = active.operation
         if (
             served is None
@@ -235,10 +254,14 @@ class InstallerRequests:
             or served.times >= RESEND_TIMES
             or abs(now() - served.at) > RESEND_FOR  # the clock may have changed
         ):
-            self._refused(active.host, f"{address} requested an answer file again")
+            self._log_refusal(active.host, f"{address} requested an answer file again")
             raise MachineRefused(f"{active.host.hostname} already has its answer file")
 
         def count(change: Change) -> None:
+            """Count and log the repeated response.
+
+            Raises `MachineRefused` unless the host is still installing.
+            """
             if not self._may_be_answered(hosts.get(change.db, active.host.id), State.INSTALLING):
                 raise MachineRefused(f"{active.host.hostname} is no longer being installed")
             operations.count_answer(change.db, operation.id)
@@ -248,10 +271,10 @@ class InstallerRequests:
         return self._seal.open(served.sealed, answer_context(operation))
 
     def first_boot_script(self, host_id: HostId, token: Secret, address: str) -> bytes:
-        """The first-boot script, which the installer downloads before it changes the disk.
+        """Return the first-boot script, which the installer downloads before it changes the disk.
 
         It contains the machine token, so it is sent only to the address that got the answer file, for a short
-        time.
+        time. Other requests raise `MachineRefused`.
         """
         active = authenticated_host(self._fleet, host_id, token, self.tokens.script)
         answer = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
@@ -263,7 +286,7 @@ class InstallerRequests:
             or abs(now() - answer.at) > SCRIPT_FOR
             or key is None
         ):
-            self._refused(active.host, f"{address} requested the first-boot script")
+            self._log_refusal(active.host, f"{address} requested the first-boot script")
             raise MachineRefused(
                 "only the installer that has just got its answer file can get the first-boot script"
             )
@@ -283,15 +306,22 @@ class InstallerRequests:
         )
 
     def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
+        """Record a contact from the host in its boot progress."""
         self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
-        """Whether the host is in `state` and its operation has not ended."""
+        """Whether the host is in `state` and may still get an answer file, because its operation has not
+        ended.
+        """
         if state is State.PXE_BOOTED and self._fleet.boots(host) is not Boots.INSTALLER:
             return False
         return host.state is state and not self._fleet.withholds(host.id)
 
-    def _refused(self, host: Host, what: str, reason: str = "") -> None:
+    def _log_refusal(self, host: Host, what: str, reason: str = "") -> None:
+        """Log a rate-limited warning that the request `what` was rejected.
+
+        The default reason is the host's state.
+        """
         if not self._refusals.allows(host.id):
             return
         self._fleet.note_soon(
@@ -304,6 +334,7 @@ class InstallerRequests:
         )
 
     def _server_type(self, host: Host) -> ServerType:
+        """Return the host's server type. Raises `CannotInstall` if it does not exist."""
         server_type = self._server_types.of(host)
         if server_type is None:
             raise CannotInstall(f"server type {host.server_type!r} not found in server-types.yaml")
@@ -311,10 +342,10 @@ class InstallerRequests:
 
 
 def route_warning(machine: SystemInfo, wanted: Mac, asked_from: Mac | None) -> str | None:
-    """A warning if the installer may select another management NIC.
+    """Return a warning if the installer's request came from another of its NICs than the management NIC.
 
-    With DHCP it uses the one with the default route. That is often the one that sent the request, but provd
-    cannot know.
+    With DHCP, the installer uses the NIC with the default route. That is often the one that sent the request,
+    but provd cannot know.
     """
     if asked_from is None or asked_from == wanted:
         return None
@@ -329,5 +360,6 @@ def route_warning(machine: SystemInfo, wanted: Mac, asked_from: Mac | None) -> s
 
 
 def describe_machine(machine: SystemInfo) -> str:
+    """Return the machine's model and its installer's product and release, as one line for the log."""
     release = wording.release(machine.release)
     return one_line(f"{machine.dmi.product_name or 'a machine'}, {machine.product} {release}")

@@ -26,14 +26,16 @@ LONGEST_REPORT = 400
 
 
 class Report(StrEnum):
+    """The kinds of reports that the live system sends before an installation."""
+
     PROGRESS = "progress"
     INSPECTION = "inspection"
     INSTALLER_DISKS = "installer-disks"
     PASSED = "passed"
     GAVE_UP = "gave-up"
-    """The next boot starts the installer directly."""
+    """The live system could not start the installer, so the next boot starts it directly."""
     FAILED = "failed"
-    """Ends the operation."""
+    """A task of the live system has failed, which ends the operation."""
 
 
 @frozen(eq=False)
@@ -47,7 +49,7 @@ class LiveReports:
     log_reports: InstallerLogReports
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
-        """Returns the response for the task.
+        """Authenticate a report of the live system, handle it according to `kind`, and return the response.
 
         Raises `MachineRefused` if the host does not run the live system for its operation.
         """
@@ -63,7 +65,7 @@ class LiveReports:
             return "noted\n"
         if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(Report):
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
-        # The installer uses all network cards, the live system only the one that has booted.
+        # The installer uses all NICs, the live system only the one that has booted.
         udev = parse_udev_info(body) if kind == Report.INSTALLER_DISKS else None
         if sender := self.wipe_reports.identity.foreign_sender(
             active.host, udev.nics if udev else (), address

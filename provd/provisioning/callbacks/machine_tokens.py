@@ -19,14 +19,18 @@ class MachineTokens:
     seal: Seal
 
     def machine(self, operation: Operation) -> Secret:
-        """Authenticates reports of the machine that got the answer file."""
+        """Return the token that authenticates the reports of the machine that got the answer file."""
         return self._token(operation, "machine")
 
     def script(self, operation: Operation) -> Secret:
-        """Authenticates only the download of the first-boot script."""
+        """Return the token that authenticates only the download of the first-boot script."""
         return self._token(operation, "first-boot-script")
 
     def _token(self, operation: Operation, purpose: str) -> Secret:
+        """Derive the operation's token for `purpose` from the sealing key.
+
+        If provd 0.1 has sent the answer file, the token in that file is returned instead.
+        """
         served = self.fleet.store.read(lambda db: operations.answer(db, operation.id))
         with suppress(StoreError):  # The sealing key was lost.
             if served and (old := answer_token(self.seal.open(served.sealed, answer_context(operation)))):
@@ -35,4 +39,5 @@ class MachineTokens:
 
 
 def answer_context(operation: Operation) -> str:
+    """Return the context string with which the operation's stored answer file is encrypted and decrypted."""
     return f"operations/{operation.id}/answer"

@@ -47,20 +47,25 @@ class NewSystemReports:
     parsers: trio.CapacityLimiter
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """The installer's report with the SSH host keys of the new system.
+        """Handle the installer's final report: mark the host as installed, and store its SSH host keys and
+        disks.
 
-        Since PVE 9.2 the token is in the report, before that in the URL.
+        It fails the operation if the installer used the wrong disks or management NIC. Since Proxmox VE 9.2
+        the token is in the report, before that in the URL.
         """
         token = token or await trio.to_thread.run_sync(report_token, body, limiter=self.parsers)
         active = authenticated_host(self.fleet, host_id, token, self.tokens.machine)
         report = await trio.to_thread.run_sync(parse_install_report, body, limiter=self.parsers)
         wanted = self.fleet.store.read(lambda db: operations.management_mac(db, active.operation.id))
         selection = self.fleet.store.read(lambda db: self.disks.selection(db, active))
-        found = selection.installed(report.disks).disks
-        disks = tuple(evolve(disk, contents=None, root_pool=()) for disk in found)
+        reported = selection.installed(report.disks).disks
+        disks = tuple(evolve(disk, contents=None, root_pool=()) for disk in reported)
         names_disks = any(disk.system for disk in disks)
 
         def write(change: Change) -> Host:
+            """Advance the host's state, and on the first report store its keys and hardware and log what is
+            missing.
+            """
             before = hosts.get(change.db, host_id).state
             host = change.fact(
                 host_id,
@@ -120,11 +125,16 @@ class NewSystemReports:
             )
 
     async def phoned_home(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """The report of the first-boot script, with the address of the new system."""
+        """Handle the report of the first-boot script: advance the host's state, and store its address and
+        hardware.
+        """
         active = authenticated_host(self.fleet, host_id, token, self.tokens.machine)
         call = await trio.to_thread.run_sync(parse_phone_home, body, limiter=self.parsers)
 
         def write(change: Change) -> None:
+            """Advance the host's state, and on the first report store the address, hardware and missing host
+            keys.
+            """
             before = hosts.get(change.db, host_id).state
             host = change.fact(host_id, Fact.PHONED_HOME, f"the new system reported from {call.ip}")
             if before is host.state:

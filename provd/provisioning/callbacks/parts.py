@@ -18,6 +18,8 @@ from provd.store.parts import CoreParts
 
 @frozen(kw_only=True, eq=False)
 class Callbacks:
+    """The handlers for the requests of machines."""
+
     boot_scripts: BootScripts
     installer_requests: InstallerRequests
     live_reports: LiveReports

@@ -1,8 +1,8 @@
 """Decides which disks a machine erases, and records what it reports about them.
 
-The machine runs the live system (its tasks/wipe.sh). It repeats what it consists of until
-provd names the disks to erase. **Record first, answer second**: the order is saved before it is sent. Only
-the same start of the live system gets it again, in case the response was lost.
+The machine runs the live system (its `tasks/wipe.sh`). It repeats its hardware report until provd names the
+disks to erase. **Record first, answer second**: the order to erase is saved before it is sent. Only the same
+boot of the live system gets it again, in case the response was lost.
 """
 
 from collections.abc import Awaitable, Callable
@@ -30,7 +30,7 @@ from provd.system.rate_limit import RateLimit
 WAIT = "wait\n"
 WRITE_EVERY = timedelta(seconds=30)
 LOG_EVERY = 10
-"""Percent."""
+"""The progress of a disk is logged in steps of this many percent."""
 REPORTED = {
     str(state): state
     for state in (
@@ -38,6 +38,7 @@ REPORTED = {
         *(DiskState.ERASED, DiskState.FAILED),
     )
 }
+"""The disk states that the live system may report, by their names."""
 
 
 @frozen(eq=False)
@@ -45,11 +46,14 @@ class WipeReports:
     fleet: Fleet
     identity: MachineIdentity
     check_state: Callable[[], Awaitable[None]]
-    """Raises `MachineRefused` if provd may have an old database."""
+    """A function that raises `MachineRefused` if provd may have an outdated database."""
     _refusals: RateLimit = Factory(lambda: RateLimit(burst=5, seconds=60))
 
     async def report(self, active: ActiveHost, kind: str, body: bytes, address: str) -> str:
-        """The response to the live system. Raises `MachineRefused`, which ends its task."""
+        """Handle a wipe's report of its disks or of its progress, and return the response to the live system.
+
+        Raises `MachineRefused`, which ends its task.
+        """
         match kind:
             case "disks":
                 return await self._order(active, parse_live_info(body), address)
@@ -61,6 +65,12 @@ class WipeReports:
     # --- before anything is erased ---
 
     async def _order(self, active: ActiveHost, info: LiveInfo, address: str) -> str:
+        """Verify the machine and its disks, and return the order to erase them, or `wait`.
+
+        The machine waits while the operation is paused or the operator has to decide. The order is saved
+        before it is returned. Raises `MachineRefused` for another machine, or if the order must not be
+        repeated.
+        """
         host, operation = active.host, active.operation
         if operation.paused or self.fleet.authority.refusal:
             return WAIT
@@ -79,6 +89,7 @@ class WipeReports:
             return WAIT
 
         def write(change: Change) -> str:
+            """Store the reported disks, and return `wait`, or record and return the order to erase."""
             current = operations.active_on(change.db, host.id)
             if current is None or current.id != operation.id or current.paused or current.cleaning_up:
                 return WAIT
@@ -90,7 +101,7 @@ class WipeReports:
                 if after != before:
                     wipes.put(change.db, operation.id, after)
                     if after.needs_decision:
-                        change.note(_ask(host, after))
+                        change.note(_question_entry(host, after))
                 return WAIT
             after = evolve(after, ordered_at=change.at, heard_at=change.at, provd=__version__)
             wipes.put(change.db, operation.id, after)
@@ -105,7 +116,9 @@ class WipeReports:
         return answer
 
     def check_machine(self, host: Host, info: LiveInfo, address: str) -> None:
-        """Raises `MachineRefused` if this is not the machine of `host`. Anyone can have its MAC."""
+        """Raise `MachineRefused`, and log a warning, if the live system does not run on the machine of
+        `host`. Anyone can use its MAC address.
+        """
         links = [link.mac for link in info.links]
         known = self.fleet.store.read(lambda db: identities.get(db, host.id)).known
         if host.mac not in links:
@@ -128,13 +141,21 @@ class WipeReports:
     # --- while the disks are erased ---
 
     async def _progress(self, active: ActiveHost, text: str) -> None:
-        """One line for each disk: `sda erasing 37 overwrite`."""
+        """Store and log the progress of a wipe.
+
+        `text` has one line for each disk, such as `sda erasing 37 overwrite`. Raises `MachineRefused` if the
+        machine got no order to erase.
+        """
         operation_id = active.operation.id
-        told = dict(line.split(" ", 1) for line in text.splitlines() if " " in line)
+        reported = dict(line.split(" ", 1) for line in text.splitlines() if " " in line)
 
         def after(wipe: Wipe) -> Wipe:
+            """Return the wipe with the reported progress.
+
+            Without any, `heard_at` advances only every `WRITE_EVERY`.
+            """
             at = now()
-            disks = tuple(_after(disk, told.get(disk.kernel_name, ""), at) for disk in wipe.disks)
+            disks = tuple(_with_progress(disk, reported.get(disk.kernel_name, ""), at) for disk in wipe.disks)
             is_news = disks != wipe.disks or wipe.heard_at is None or at - wipe.heard_at > WRITE_EVERY
             return evolve(wipe, disks=disks, heard_at=at) if is_news else wipe
 
@@ -145,9 +166,10 @@ class WipeReports:
             return
 
         def write(change: Change) -> None:
+            """Store the new progress, and log each disk's notable change."""
             before = wipes.get(change.db, operation_id)
-            wipes.put(change.db, operation_id, found := after(before))
-            for old, new in zip(before.disks, found.disks, strict=True):
+            wipes.put(change.db, operation_id, updated := after(before))
+            for old, new in zip(before.disks, updated.disks, strict=True):
                 if (message := _progress_message(old, new)) is not None:
                     failed = new.state is DiskState.FAILED
                     change.note(
@@ -164,12 +186,16 @@ class WipeReports:
 
 
 def order(wipe: Wipe) -> str:
-    """The names of the disks as the kernel of that start has them."""
+    """Return the `erase` command for the live system, with the waiting disks' kernel names in that boot."""
     chosen = wipe.in_state(DiskState.WAITING)
     return " ".join(["erase", *(disk.kernel_name for disk in chosen)]) + "\n"
 
 
-def _after(disk: WipedDisk, line: str, at: datetime) -> WipedDisk:
+def _with_progress(disk: WipedDisk, line: str, at: datetime) -> WipedDisk:
+    """Return the disk updated from a progress line (`STATE PERCENT TEXT`).
+
+    It is unchanged if it is to be kept, or if the line is not valid.
+    """
     state, _, rest = line.partition(" ")
     percent, _, text = rest.partition(" ")
     if disk.state is DiskState.KEPT or state not in REPORTED or not percent.isdecimal():
@@ -180,7 +206,7 @@ def _after(disk: WipedDisk, line: str, at: datetime) -> WipedDisk:
 
 
 def _progress_message(old: WipedDisk, new: WipedDisk) -> str | None:
-    """What to log about a disk. None: nothing."""
+    """Return the log message for a disk's new state or next 10 percent, or None if it has neither."""
     if old.state is new.state and old.percent // LOG_EVERY == new.percent // LOG_EVERY:
         return None
     match new.state:
@@ -199,13 +225,15 @@ def _progress_message(old: WipedDisk, new: WipedDisk) -> str | None:
 
 
 def _describe_machine(host: Host, wipe: Wipe) -> NewActivity:
+    """Build the log entry that describes the machine that runs the live system, and its disks."""
     machine = wipe.machine.described if wipe.machine is not None else "unknown"
     disks = wipe.described(*DiskState) or "none"
     message = f"the machine runs the live system: {machine}; disks: {disks}"
     return NewActivity(event=Event.WIPE_MACHINE, message=message, host_id=host.id)
 
 
-def _ask(host: Host, wipe: Wipe) -> NewActivity:
+def _question_entry(host: Host, wipe: Wipe) -> NewActivity:
+    """Build the warning that asks the operator to select the disks to erase."""
     new = wipe.described(DiskState.UNDECIDED)
     message = (
         f"{host.hostname} has disks that are not confirmed yet: {new}"

@@ -12,7 +12,10 @@ from provd.store.database import Db
 
 
 class Allocator:
-    """For one transaction. It reads what is taken once, and each search continues where the last ended."""
+    """Hands out free host names and addresses within one transaction.
+
+    It reads what is taken once, and each search continues where the last ended.
+    """
 
     def __init__(self, db: Db, names: Sequence[str] = (), options: Sequence[HostOptions] = ()) -> None:
         """`names` and `options` are those that the operator gives to hosts in this transaction."""
@@ -23,13 +26,14 @@ class Allocator:
         self._pools: dict[AddressPool, Iterator[IPAddress]] = {}
 
     def hostname(self, prefix: str) -> str:
+        """Reserve and return the next free name that consists of `prefix` and a number."""
         numbers = self._numbers.setdefault(prefix, count(1))
         name = next(name for n in numbers if (name := f"{prefix}{n}") not in self._taken_names)
         self._taken_names.add(name)
         return name
 
     def address(self, pool: AddressPool) -> StaticAddress:
-        """Raises `Conflict` if all are taken."""
+        """Reserve and return the next free address of the pool. Raises `Conflict` if all are taken."""
         for ip in self._pools.setdefault(pool, pool.addresses()):
             if ip not in self._taken_addresses:
                 self._taken_addresses.add(ip)
@@ -38,13 +42,14 @@ class Allocator:
 
     @cached_property
     def _taken_names(self) -> set[str]:
-        members = (one.name.lower() for one in node_machines.current(self._db))
-        return {*hosts.hostnames(self._db), *self._given_names, *members}
+        """The names of all hosts and nodes, and those that are given out in this transaction."""
+        node_names = (node.name.lower() for node in node_machines.current(self._db))
+        return {*hosts.hostnames(self._db), *self._given_names, *node_names}
 
     @cached_property
     def _taken_addresses(self) -> set[IPAddress]:
-        """Those that hosts have now, or will have after their next rebuild."""
+        """The IP addresses that hosts have now, or will have after their next rebuild."""
         everyone = hosts.everyone(self._db)
         options = (*(host.options for host in everyone), *self._given_options)
-        static = (one.address.cidr.ip for one in options if one.address is not None)
+        static = (option.address.cidr.ip for option in options if option.address is not None)
         return {*static, *(host.ip for host in everyone if host.ip is not None)}

@@ -31,6 +31,7 @@ class HostsFile:
     hosts: tuple[HostDefinition, ...]
 
     def validation_errors(self) -> Iterator[Problem]:
+        """Yield an error for each MAC address that an earlier host in the file has too."""
         seen = set()
         for number, host in enumerate(self.hosts):
             if host.mac in seen:
@@ -63,21 +64,27 @@ class Plan:
 
     @property
     def id(self) -> str:
-        """Equal plans have equal ids."""
+        """A short hash of the changes, so equal plans have equal IDs."""
         return hashlib.sha256(repr(self.changes).encode()).hexdigest()[:16]
 
 
 class _RollBack(Exception):
+    """Rolls back the transaction of a dry run, and carries its plan to the caller."""
+
     def __init__(self, plan: Plan) -> None:
         self.plan = plan
 
 
 @frozen
 class DeclaredHosts:
+    """Makes the registered hosts match a list of definitions, or previews that."""
+
     registry: HostRegistry
     fleet: Fleet
 
     async def plan(self, definitions: Sequence[HostDefinition], by: str) -> Plan:
+        """Return the changes that `apply` would make, by making them in a transaction that is rolled back."""
+
         def write(change: Change) -> None:
             raise _RollBack(self._write(change, definitions, by))
 
@@ -88,12 +95,14 @@ class DeclaredHosts:
         raise AssertionError
 
     async def apply(self, definitions: Sequence[HostDefinition], by: str, plan_id: str | None = None) -> Plan:
-        """All changes or none. Raises `Conflict` if one is impossible, or if they are not those of the plan
-        `plan_id`."""
+        """Register and update the hosts to match the definitions, all or none, and return the changes.
+
+        Raises `Conflict` if a change is impossible, or if the changes differ from the plan `plan_id`.
+        """
 
         def write(change: Change) -> Plan:
             plan = self._write(change, definitions, by)
-            if problems := [f"{one.hostname}: {one.problem}" for one in plan.changes if one.problem]:
+            if problems := [f"{host.hostname}: {host.problem}" for host in plan.changes if host.problem]:
                 raise Conflict(f"nothing has changed. {'; '.join(problems)}")
             if plan_id not in (None, plan.id):
                 raise Conflict(
@@ -104,14 +113,19 @@ class DeclaredHosts:
         return await self.fleet.change(write)
 
     def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> Plan:
+        """Register or update each defined host in this transaction, and return the changes as a plan."""
         listed = {definition.mac for definition in definitions}
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
-        names = [one.hostname for one in definitions if one.hostname]
-        allocator = Allocator(change.db, names, [one.options for one in definitions])
+        names = [definition.hostname for definition in definitions if definition.hostname]
+        allocator = Allocator(change.db, names, [definition.options for definition in definitions])
         changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
-        return Plan(changes=[one for one in changes if one.fields or one.problem], unlisted=unlisted)
+        return Plan(changes=[host for host in changes if host.fields or host.problem], unlisted=unlisted)
 
     def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
+        """Register the defined host, or update the one with its MAC address, and return the changed fields.
+
+        A refusal is returned as the `problem`, and not raised.
+        """
         host = next(iter(hosts.find_by_mac(change.db, [wanted.mac])), None)
         before = flat(define(change.db, host)) if host is not None else {}
         try:
@@ -127,12 +141,12 @@ class DeclaredHosts:
 
 
 def define(db: Db, host: Host) -> Values:
-    """The definition of a registered host, as plain values without empty ones."""
+    """Return the definition of a registered host as plain values, without the empty ones."""
     identity = identities.get(db, host.id)
     serial = None
     if identity.confirmed and identity.known is not None:
         serial = best_label(*identity.known.serials, identity.known.uuid)
-    found = {
+    values = {
         "hostname": host.hostname,
         "mac": str(host.mac),
         "server_type": host.server_type,
@@ -140,18 +154,19 @@ def define(db: Db, host: Host) -> Values:
         "protected": host.protected,
         "options": json.loads(options_to_json(host.options)),
     }
-    return {name: value for name, value in found.items() if value}
+    return {name: value for name, value in values.items() if value}
 
 
 def flat(values: Values, prefix: str = "") -> dict[str, object]:
-    """`{"options": {"raid": "raid1"}}` becomes `{"options.raid": "raid1"}`."""
-    found: dict[str, object] = {}
+    """Flatten nested mappings: `{"options": {"raid": "raid1"}}` becomes `{"options.raid": "raid1"}`."""
+    flattened: dict[str, object] = {}
     for name, value in values.items():
-        found |= flat(value, f"{prefix}{name}.") if isinstance(value, Mapping) else {prefix + name: value}
-    return found
+        flattened |= flat(value, f"{prefix}{name}.") if isinstance(value, Mapping) else {prefix + name: value}
+    return flattened
 
 
 def differences(before: Values, after: Values) -> Iterator[FieldChange]:
+    """Yield a change for each key whose value differs between the two mappings."""
     for name in dict.fromkeys([*before, *after]):
         if before.get(name) != after.get(name):
             yield FieldChange(name, before.get(name), after.get(name))

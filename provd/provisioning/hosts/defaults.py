@@ -1,4 +1,4 @@
-"""Makes new hosts like the members: their domain, time zone and repositories become the defaults."""
+"""Makes new hosts like the existing nodes: their domain, time zone and repositories become the defaults."""
 
 from collections.abc import Mapping
 
@@ -10,7 +10,10 @@ from provd.domain.provisioning.profile import Repositories
 async def propose_defaults(
     settings: Settings, layout: Layout | None, repositories: Repositories | None, by: str
 ) -> None:
-    """What a file or an administrator has set stays. Raises `Refused`."""
+    """Save an imported node's domain, time zone and repositories as the defaults for new hosts.
+
+    What a file or an administrator has set stays. Raises `Refused`.
+    """
     if layout is not None:
         values = {"install.domain": layout.domain, "install.timezone": layout.timezone}
         await settings.propose({key: value for key, value in values.items() if value}, by=by)

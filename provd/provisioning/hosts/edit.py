@@ -52,7 +52,10 @@ class HostEditor:
     fleet: Fleet
 
     async def edit(self, host_id: HostId, wanted: HostEdit, by: str) -> Host:
-        """Saves all or nothing. Raises `Invalid` with the field, and `Conflict` if the host is busy."""
+        """Validate and save the requested changes to a host, all or none, and return the host.
+
+        Raises `Invalid` with the field, and `Conflict` if the host is busy.
+        """
 
         def write(change: Change) -> Host:
             db = change.db
@@ -76,18 +79,22 @@ class HostEditor:
         return await self.fleet.change(write)
 
     def _check(self, db: Db, old: Host, new: Host) -> None:
+        """Raise `Invalid` if the edited host would clash with another machine or could not be installed.
+
+        It also refuses to rename a node or to make it standalone. Raises `Conflict` if the host is busy.
+        """
         _check_idle(db, old)
-        others = [one for one in hosts.everyone(db) if one.id != old.id]
-        members = node_machines.current(db)
+        others = [other for other in hosts.everyone(db) if other.id != old.id]
+        nodes = node_machines.current(db)
         if new.hostname != old.hostname:
-            self._check_can_rename(db, old, members)
+            self._check_can_rename(db, old, nodes)
         if (new.hostname, new.mac) != (old.hostname, old.mac):
             _check_unique(new, others)
-            _check_is_own_node(old, new, members)
+            _check_is_own_node(old, new, nodes)
         if new.mac != old.mac and boot_once.find(db, old.id) is not None:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
         if new.options.address != old.options.address:
-            _check_address(new, others, members)
+            _check_address(new, others, nodes)
             _check_address_conflicts(db, new, self.config.server.public_url)
         server_type = self.server_types.of(new)
         if server_type is None:
@@ -95,21 +102,24 @@ class HostEditor:
             raise Invalid(f"there is no server type {new.server_type!r}. Known: {known}", "server_type")
         make_plan(self.config, server_type, new)
         leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
-        if leaves and self.access.joins(old) and _namesake(old, members) is not None:
+        if leaves and self.access.joins(old) and _node_named_like(old, nodes) is not None:
             raise Invalid(
                 f"{old.hostname} is in the cluster, and hosts of the type {new.server_type} are not. "
                 "Remove it from the cluster first",
                 "server_type",
             )
 
-    def _check_can_rename(self, db: Db, host: Host, members: list[NodeMachine]) -> None:
-        """provd finds a member, and with it its guests, by the name of the host."""
-        member = _namesake(host, members)
-        if member is not None:
-            is_member = not member.machine.links or member.machine.has(host.mac)
+    def _check_can_rename(self, db: Db, host: Host, nodes: list[NodeMachine]) -> None:
+        """Raise `Invalid` if the host is a node of the cluster, or if its last rebuild is not complete.
+
+        provd finds a node, and with it its guests, by the name of the host.
+        """
+        node = _node_named_like(host, nodes)
+        if node is not None:
+            is_node = not node.machine.links or node.machine.has(host.mac)
         else:
-            is_member = not members and host.state is not State.REGISTERED and self.access.joins(host)
-        if is_member:
+            is_node = not nodes and host.state is not State.REGISTERED and self.access.joins(host)
+        if is_node:
             raise Invalid(
                 f"{host.hostname} is in the cluster, and Proxmox VE cannot rename one. Remove it from the "
                 "cluster, then add it again under the new name, which erases its system disk",
@@ -126,6 +136,10 @@ class HostEditor:
 
 
 def _edited(host: Host, wanted: HostEdit) -> Host:
+    """Return a copy of the host with the edit applied.
+
+    Raises `Invalid` if it has both DHCP and an address.
+    """
     if wanted.dhcp and wanted.address is not None:
         raise Invalid("choose either DHCP or a static address", "address")
     options = evolve(
@@ -143,11 +157,13 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
 
 
 def _differences(old: Host, new: Host) -> Iterator[str]:
+    """Yield a phrase for the log, such as "name a becomes b", for each field that differs."""
     before, after = _described(old), _described(new)
     return (f"{name} {before[name]} becomes {after[name]}" for name in before if before[name] != after[name])
 
 
 def _described(host: Host) -> dict[str, str]:
+    """Return the host's editable fields as text, by their labels."""
     address = host.options.address
     return {
         "name": host.hostname,
@@ -158,20 +174,27 @@ def _described(host: Host) -> dict[str, str]:
     }
 
 
-def _namesake(host: Host, members: list[NodeMachine]) -> NodeMachine | None:
-    return next((one for one in members if one.is_called(host.hostname)), None)
+def _node_named_like(host: Host, nodes: list[NodeMachine]) -> NodeMachine | None:
+    """Return the node that has the host's name, or None."""
+    return next((node for node in nodes if node.is_called(host.hostname)), None)
 
 
 def _check_idle(db: Db, host: Host) -> None:
+    """Raise `Conflict` if the host has an active operation, or still waits in an active rollout."""
     if (busy := operations.busy(db, host)) is not None:
         raise Conflict(busy)
-    renewal = rollouts.latest(db)
-    if renewal and renewal.active and any(one.host_id == host.id and not one.done for one in renewal.turns):
-        page = "Cluster" if renewal.kind is Kind.REBUILD else "Updates"
-        raise Conflict(f"{host.hostname} waits for its {renewal.kind}: leave it out on the page {page} first")
+    rollout = rollouts.latest(db)
+    if (
+        rollout
+        and rollout.active
+        and any(entry.host_id == host.id and not entry.done for entry in rollout.turns)
+    ):
+        page = "Cluster" if rollout.kind is Kind.REBUILD else "Updates"
+        raise Conflict(f"{host.hostname} waits for its {rollout.kind}: leave it out on the page {page} first")
 
 
 def _check_unique(host: Host, others: list[Host]) -> None:
+    """Raise `Invalid` if another host has the same name or MAC address."""
     for other in others:
         if other.hostname.lower() == host.hostname.lower():
             raise Invalid(f"the name {host.hostname} belongs to the host with {other.mac}", "hostname")
@@ -179,29 +202,37 @@ def _check_unique(host: Host, others: list[Host]) -> None:
             raise Invalid(f"{host.mac} belongs to the host {other.hostname}", "mac")
 
 
-def _check_is_own_node(old: Host, new: Host, members: list[NodeMachine]) -> None:
-    """Name and network card must mean one machine. Otherwise provd would check one and erase another."""
+def _check_is_own_node(old: Host, new: Host, nodes: list[NodeMachine]) -> None:
+    """Raise `Invalid` if the new MAC address is that of a node with another name, or the reverse.
+
+    Name and NIC must mean one machine. Otherwise provd would check one and erase another.
+    """
     field = "hostname" if new.hostname != old.hostname else "mac"
-    for member in members:
-        named, has_card = member.is_called(new.hostname), member.machine.has(new.mac)
-        if has_card and not named:
-            raise Invalid(f"{new.mac} is a network card of {member}, and needs its name", field)
-        if named and member.machine.links and not has_card:
-            raise Invalid(f"{member} has no network card {new.mac}", field)
+    for node in nodes:
+        named, has_nic = node.is_called(new.hostname), node.machine.has(new.mac)
+        if has_nic and not named:
+            raise Invalid(f"{new.mac} is a network card of {node}, and needs its name", field)
+        if named and node.machine.links and not has_nic:
+            raise Invalid(f"{node} has no network card {new.mac}", field)
 
 
 def _check_address_conflicts(db: Db, host: Host, public_url: str) -> None:
-    """The checks of an installation also look for machines that provd does not know."""
+    """Raise `Invalid` if the host's new static address certainly belongs to provd or to a guest.
+
+    This uses only stored data. The checks of an installation also search for machines that provd does not
+    know.
+    """
     if (address := host.options.address) is None or address.cidr.ip == host.ip:
         return
-    for one in address_conflicts.recorded(
+    for conflict in address_conflicts.recorded(
         address.cidr.ip, [host.mac], infrastructure_guests.get(db), public_url
     ):
-        if one.is_certain:
-            raise Invalid(f"{one.address} is the address of {one.who}", "address.cidr")
+        if conflict.is_certain:
+            raise Invalid(f"{conflict.address} is the address of {conflict.who}", "address.cidr")
 
 
-def _check_address(host: Host, others: list[Host], members: list[NodeMachine]) -> None:
+def _check_address(host: Host, others: list[Host], nodes: list[NodeMachine]) -> None:
+    """Raise `Invalid` if the host's static address belongs to another host or node."""
     if host.options.address is None:
         return
     wanted = host.options.address.cidr.ip
@@ -209,6 +240,6 @@ def _check_address(host: Host, others: list[Host], members: list[NodeMachine]) -
         static = other.options.address
         if wanted in (other.ip, static.cidr.ip if static else None, *(other.options.links or ())):
             raise Invalid(f"{wanted} is the address of {other.hostname}", "address.cidr")
-    for member in members:
-        if str(wanted) in member.addresses and not member.is_called(host.hostname):
-            raise Invalid(f"{wanted} is the address of {member}", "address.cidr")
+    for node in nodes:
+        if str(wanted) in node.addresses and not node.is_called(host.hostname):
+            raise Invalid(f"{wanted} is the address of {node}", "address.cidr")

@@ -1,6 +1,6 @@
-"""Keeps the hardware of each machine, and reports changes.
+"""Stores the hardware of each machine, and logs changes.
 
-Each installation reports it. For running members, provd also asks the cluster, because memory and disks can
+Each installation reports it. For running nodes, provd also queries the cluster, because memory and disks can
 fail at any time.
 """
 
@@ -27,9 +27,9 @@ from provd.store.host_changes import Change, Fleet
 from provd.store.monitoring import node_readings
 
 EVERY = 600.0
-"""Seconds between checks for restarted members."""
+"""Seconds between checks for rebooted nodes."""
 LONGEST = 24 * 3600.0
-"""A member that does not restart is asked after this time."""
+"""Seconds after which a node is queried again even if it has not rebooted."""
 
 HARDWARE = BackgroundJob(
     name="hardware",
@@ -47,7 +47,10 @@ HARDWARE = BackgroundJob(
 
 
 def record_hardware(change: Change, host_id: HostId, step: Callable[[Hardware], Hardware]) -> None:
-    """Save a report. `step` adds it to the earlier ones, because each has only a part of the hardware."""
+    """Update the host's stored hardware with `step`, and log a warning if the hardware has changed.
+
+    `step` adds a report to the earlier ones, because each has only a part of the hardware.
+    """
     hardware.update(change.db, host_id, step, change.at)
     if changes := hardware.remember(change.db, host_id, change.at):
         change.note(
@@ -58,21 +61,29 @@ def record_hardware(change: Change, host_id: HostId, step: Callable[[Hardware], 
 
 
 def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
-    """Save a complete report that does not come from an installer."""
+    """Replace the host's stored hardware with a complete report, and log a warning if it has changed.
+
+    This is for reports that do not come from an installer.
+    """
     hardware.keep(change.db, host_id, found, change.at)
     record_hardware(change, host_id, lambda _: found)
 
 
 class NodeHardware:
+    """The background job that reads the memory and disks of running nodes."""
+
     def __init__(self, fleet: Fleet, connection: ClusterConnection) -> None:
         self._fleet = fleet
         self._connection = connection
         self._asked: dict[HostId, float] = {}
-        """When each host was asked last."""
+        """When each host was last queried, on Trio's clock."""
 
     @property
     def scheduled_job(self) -> ScheduledJob:
+        """The background job that regularly reads the hardware of the nodes."""
+
         def subjects() -> list[str]:
+            """Return the job's single, unnamed subject, or none while provd has no readings of any node."""
             return [""] if store.read_cached(node_readings.everyone) else []
 
         store = self._fleet.store
@@ -81,31 +92,33 @@ class NodeHardware:
         )
 
     async def look(self) -> str:
-        """Ask the cluster about members that have restarted since the last time, and about all once a day.
+        """Read and store the memory and disks of ready nodes that have rebooted, and of all once a day.
 
-        Returns the errors of single members.
+        Returns the errors of single nodes as one text, which is empty if there were none.
         """
         ready = [host for host in self._fleet.store.read(hosts.everyone) if host.state is State.READY]
         if not ready:
             return ""
         errors = []
-        member = await self._connection.member()
-        nodes = {node.node.lower(): node for node in await read_online_nodes(member)}
+        client = await self._connection.member()
+        nodes = {node.node.lower(): node for node in await read_online_nodes(client)}
         for host in ready:
             node = nodes.get(host.hostname.lower())
             since = trio.current_time() - self._asked.get(host.id, -LONGEST)
             if node is None or since < min(node.uptime, LONGEST):
                 continue
             try:
-                await self._record(host, node.maxmem >> 20, await read_disks(member, node.node))
+                await self._record(host, node.maxmem >> 20, await read_disks(client, node.node))
                 self._asked[host.id] = trio.current_time()
             except ClusterFailed as exc:
                 errors.append(f"{host.hostname}: {exc}")
         return "; ".join(errors)
 
     async def _record(self, host: Host, memory_mib: int, disks: tuple[Disk, ...]) -> None:
+        """Store the memory and disks that the cluster reports for the host, if it is still ready."""
+
         def write(change: Change) -> None:
-            if [one.state for one in hosts.some(change.db, [host.id])] == [State.READY]:
+            if [current.state for current in hosts.some(change.db, [host.id])] == [State.READY]:
                 record_hardware(
                     change,
                     host.id,

@@ -1,4 +1,4 @@
-"""Makes the members of the cluster ready hosts, with what they report about themselves. Changes no member."""
+"""Imports the cluster's nodes as ready hosts, with what they report about themselves. It changes no node."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -40,26 +40,28 @@ from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
 READ_SECONDS = 45.0
-"""For each member."""
+"""The time limit for reading one node."""
 AT_ONCE = 4
 
 
 @frozen(kw_only=True)
 class Found:
-    """What a running member reports."""
+    """What provd has read from a running node in order to import it."""
 
     node: Node
     mac: Mac
-    """Of its management card."""
+    """The MAC address of its management NIC."""
     hardware: Hardware
     machine: Identity | None
-    """None without SSH, like the rest."""
+    """The machine's identity. It is None without SSH access, like the fields below."""
     layout: Layout | None
     repositories: Repositories | None
 
 
 @frozen(kw_only=True, eq=False)
 class NodeImporter:
+    """Registers the nodes of the cluster as hosts."""
+
     access: ClusterAccess
     connection: ClusterConnection
     admin: ClusterAdmin
@@ -69,11 +71,14 @@ class NodeImporter:
     fleet: Fleet
     settings: Settings
     skipped: dict[str, str] = field(init=False, factory=dict)
-    """Why the last attempt has not imported a member."""
+    """Why the last attempt did not import a node, by node name."""
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
 
     async def follow(self, cluster: Cluster) -> None:
-        """After each check of the cluster. Those of a cluster that is not connected wait for `run`."""
+        """Update the nodes' stored identities after a cluster check, and import the nodes that are new.
+
+        It imports only if provd has created or connected the cluster. Otherwise the nodes wait for `run`.
+        """
         unread = await self.machines.learn(cluster)
         if self.access.created is not None:
             await self._import(
@@ -81,7 +86,10 @@ class NodeImporter:
             )
 
     async def run(self, server_type: str | None, by: str) -> Mapping[str, str]:
-        """Import all members. Returns why some were skipped. Raises `Conflict` and `ClusterFailed`."""
+        """Import all nodes that have no ready host, and return the reason for each one that was skipped.
+
+        Raises `Conflict` and `ClusterFailed`.
+        """
         if not self.access.exists:
             raise Conflict("provd has no cluster: connect one first")
         if server_type:
@@ -99,69 +107,98 @@ class NodeImporter:
         by: str,
         leave_out: set[str],
     ) -> Mapping[str, str]:
-        found: dict[str, Found] = {}
+        """Read the nodes that need importing in parallel, save them as hosts, and return why any were
+        skipped.
+
+        `unread` says why the NICs of a node are unknown. The nodes in `leave_out` are ignored. A given
+        `server_type` also goes to the hosts that still have the placeholder type.
+        """
+        readings: dict[str, Found] = {}
         skipped: dict[str, str] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
         async def read(node: Node) -> None:
+            """Read one node within the time limit, or record why it is skipped."""
             try:
                 async with limit:
                     with trio.fail_after(READ_SECONDS):
-                        found[node.name] = await self._read(node, unread)
+                        readings[node.name] = await self._read(node, unread)
             except (OutsideFailed, trio.TooSlowError) as exc:
                 skipped[node.name] = str(exc) or f"no response within {READ_SECONDS:.0f} s"
 
         async with self._lock:
             if server_type:
-                await self.fleet.change(partial(self._give_type, server_type=server_type, by=by))
+                await self.fleet.change(
+                    partial(self._replace_placeholder_type, server_type=server_type, by=by)
+                )
             async with trio.open_nursery() as nursery:
                 for node in cluster.nodes:
                     is_missing = self.fleet.store.read(partial(_is_missing, name=node.name))
                     if is_missing and node.name.lower() not in leave_out:
                         nursery.start_soon(read, node)
-            for name, one in sorted(found.items()):
+            for name, reading in sorted(readings.items()):
                 try:
                     if not server_type and name.lower() not in self.fleet.store.read(hosts.hostnames):
                         server_type = await type_for_nodes(self.server_types, self.settings)
-                    await self.fleet.change(partial(self._save, found=one, server_type=server_type, by=by))
-                    await propose_defaults(self.settings, one.layout, one.repositories, by)
+                    await self.fleet.change(
+                        partial(self._save, found=reading, server_type=server_type, by=by)
+                    )
+                    await propose_defaults(self.settings, reading.layout, reading.repositories, by)
                 except Refused as exc:
                     skipped[name] = str(exc)
                     if isinstance(exc, Invalid) and exc.field == "server_type":
                         skipped[name] += ". Run `provd cluster import --type KEY`"
-            await self._remember_hosted(cluster)
+            await self._remember_imported(cluster)
         self.skipped.clear()
         self.skipped.update(skipped)
         return skipped
 
-    def _give_type(self, change: Change, *, server_type: str, by: str) -> None:
+    def _replace_placeholder_type(self, change: Change, *, server_type: str, by: str) -> None:
+        """Give `server_type` to each imported host that still has the placeholder type and was never used.
+
+        If the type names disks, they replace the host's single system disk.
+        """
         has_raid = bool(self.server_types.current[server_type].disks)
         for host in hosts.everyone(change.db):
             if awaits_type(change.db, self.server_types, host):
                 if has_raid and len(host.options.disks or ()) == 1:
                     hosts.set_options(change.db, host.id, evolve(host.options, disks=None))
-                now = hosts.get(change.db, host.id)
-                wanted = HostDefinition(mac=now.mac, server_type=server_type, options=now.options)
-                self.registry.update(change, now, wanted, by)
+                current = hosts.get(change.db, host.id)
+                wanted = HostDefinition(mac=current.mac, server_type=server_type, options=current.options)
+                self.registry.update(change, current, wanted, by)
 
-    async def _remember_hosted(self, cluster: Cluster) -> None:
+    async def _remember_imported(self, cluster: Cluster) -> None:
+        """Store which current nodes have or had a host, so that a removed host is not imported automatically.
+
+        It stores nothing while the cluster has no quorum.
+        """
+
         def hosted(db: Db) -> set[str]:
-            ready = {one.hostname for one in hosts.everyone(db) if one.state is not State.REGISTERED}
+            """Return the nodes that were imported before, or whose host is past the state `registered`."""
+            ready = {host.hostname for host in hosts.everyone(db) if host.state is not State.REGISTERED}
             return {node.name.lower() for node in cluster.nodes} & (imported_nodes.names(db) | ready)
 
         if cluster.quorate and self.fleet.store.read(lambda db: hosted(db) != imported_nodes.names(db)):
             await self.fleet.store.write(lambda db: imported_nodes.replace_all(db, hosted(db)))
 
     async def _read(self, node: Node, unread: Mapping[str, str]) -> Found:
-        """Raises `OutsideFailed`."""
+        """Read a node's management NIC, hardware and release, and over SSH its layout and repositories.
+
+        Raises `OutsideFailed` if it is offline or cannot be read.
+        """
         known = next(
-            (one for one in self.fleet.store.read(node_machines.current) if one.is_called(node.name)), None
+            (
+                machine
+                for machine in self.fleet.store.read(node_machines.current)
+                if machine.is_called(node.name)
+            ),
+            None,
         )
         if not node.online:
             raise ClusterFailed("it is offline")
         if known is None or not known.machine.links:
             raise ClusterFailed(f"its network cards are unknown: {unread.get(node.name, 'it is changing')}")
-        member, running = await self.connection.member(), await self.admin.machine_of(node.name)
+        client, running = await self.connection.member(), await self.admin.machine_of(node.name)
         if running is None and self.admin.key is not None:
             raise ClusterFailed("provd could not log in with its SSH key")
         if running is not None and not running.identity.links:
@@ -169,13 +206,13 @@ class NodeImporter:
         if running is not None and running.unread:
             raise ClusterFailed(f"provd could not read its disks: {running.unread}")
         links = running.identity.links if running is not None else known.machine.links
-        registered = self.fleet.store.read(lambda db: hosts.find_by_mac(db, [one.mac for one in links]))
-        card = (
+        registered = self.fleet.store.read(lambda db: hosts.find_by_mac(db, [link.mac for link in links]))
+        management = (
             registered[0]
             if registered
-            else find_management_nic(await read_interfaces(member, node.name), links, str(node.address))
+            else find_management_nic(await read_interfaces(client, node.name), links, str(node.address))
         )
-        if card is None:
+        if management is None:
             raise ClusterFailed(
                 "its management network card is unclear: register it by the MAC address of that card"
             )
@@ -183,20 +220,20 @@ class NodeImporter:
         if running is not None:
             async with self.admin.open_node(node.name) as session:
                 # A hardware report has the names of a new installation.
-                links = tuple(Link(one.new_name or one.name, one.mac) for one in await read_nics(session.run))
+                links = tuple(Link(nic.new_name or nic.name, nic.mac) for nic in await read_nics(session.run))
                 with suppress(OutsideFailed):
                     profile = (await read_current_settings(session.run, HostOptions())).options.profile
                     repositories = profile.repositories if profile is not None else None
-        memory = {row.node: row.maxmem >> 20 for row in await read_online_nodes(member)}
+        memory = {row.node: row.maxmem >> 20 for row in await read_online_nodes(client)}
         return Found(
             node=node,
-            mac=card.mac,
+            mac=management.mac,
             hardware=Hardware(
                 identity="",
                 product=running.identity.product if running is not None else "",
-                installer=_release(await member.get(f"/nodes/{quote(node.name, safe='')}/version")),
+                installer=_release(await client.get(f"/nodes/{quote(node.name, safe='')}/version")),
                 links=links,
-                disks=_disks(running) if running is not None else await read_disks(member, node.name),
+                disks=_disks(running) if running is not None else await read_disks(client, node.name),
                 memory_mib=memory.get(node.name) or None,
             ),
             machine=running.identity if running is not None else None,
@@ -205,9 +242,13 @@ class NodeImporter:
         )
 
     def _save(self, change: Change, *, found: Found, server_type: str | None, by: str) -> None:
-        """Raises `Refused`."""
+        """Register the node's host if needed, store what was read, and mark the host as ready.
+
+        It does nothing if the node no longer needs importing. Raises `Refused`, for example if a host of that
+        name is another machine.
+        """
         db, name = change.db, parse_hostname(found.node.name)
-        if not _is_missing(db, name) or not any(one.is_called(name) for one in node_machines.current(db)):
+        if not _is_missing(db, name) or not any(node.is_called(name) for node in node_machines.current(db)):
             return
         if name in hosts.hostnames(db):
             host = hosts.named(db, name)
@@ -224,7 +265,10 @@ class NodeImporter:
         change.fact(host.id, Fact.IMPORTED, f"{name} is a running node of the cluster, imported by {by}")
 
     def _register(self, change: Change, found: Found, name: str, server_type: str, by: str) -> Host:
-        """A rebuild takes its system disk and its address, whatever the server type has for new machines."""
+        """Register a host for an imported node, with options that keep its system disk and its address.
+
+        A rebuild then uses those, whatever the server type has for new machines.
+        """
         wanted = HostDefinition(mac=found.mac, server_type=server_type, hostname=name)
         host = self.registry.add(change, wanted, by, Allocator(change.db))
         system: Sequence[str] = found.layout.disks if found.layout is not None else ()
@@ -235,9 +279,12 @@ class NodeImporter:
 
 
 def _is_missing(db: Db, name: str) -> bool:
-    """Whether the member has no host, or one that is only registered. No operation may be changing it."""
+    """Whether the node needs importing: it has no host, or one that is only registered.
+
+    False while an operation is changing it.
+    """
     name = name.lower()
-    if name in {one.lower() for one in departures.changing(db)}:
+    if name in {node.lower() for node in departures.changing(db)}:
         return False
     if name not in hosts.hostnames(db):
         return True
@@ -246,7 +293,10 @@ def _is_missing(db: Db, name: str) -> bool:
 
 
 def _disks(running: Machine) -> tuple[Disk, ...]:
-    """Without their contents, which change."""
+    """Return the machine's disks with the system disks marked.
+
+    Their contents are left out, as they change.
+    """
     return tuple(
         evolve(disk, system=RUNNING_SYSTEM in running.contents.get(disk.device, ()))
         for disk in running.identity.disks
@@ -254,10 +304,13 @@ def _disks(running: Machine) -> tuple[Disk, ...]:
 
 
 def _release(data: object) -> tuple[int, int]:
-    """From `/nodes/NAME/version`. Raises `ClusterFailed`."""
-    found = re.match(
+    """Return the major and minor release from the response of `/nodes/NAME/version`.
+
+    Raises `ClusterFailed`.
+    """
+    parsed = re.match(
         r"([0-9]{1,3})\.([0-9]{1,3})", str(data.get("version")) if isinstance(data, dict) else ""
     )
-    if found is None:
+    if parsed is None:
         raise ClusterFailed("it did not report its release")
-    return int(found[1]), int(found[2])
+    return int(parsed[1]), int(parsed[2])

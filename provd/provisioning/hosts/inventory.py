@@ -29,12 +29,12 @@ RETRIED = frozenset({408, 429})
 
 
 def hardware_id_of(host: Host) -> str:
-    """Identifies the host's machine in the inventory."""
+    """Return the ID of the host's machine in the inventory: its hardware ID, or else `mac-` and its MAC."""
     return host.hardware_id or f"mac-{host.mac}"
 
 
 class RegistrationFailed(InventoryFailed):
-    """One attempt failed. `permanent`: retrying the same request does not help."""
+    """A request to the inventory has failed. If `permanent` is true, repeating it does not help."""
 
     def __init__(self, message: str, *, permanent: bool) -> None:
         super().__init__(message)
@@ -43,6 +43,8 @@ class RegistrationFailed(InventoryFailed):
 
 @frozen(kw_only=True)
 class Registration:
+    """The entry of a host in the inventory."""
+
     hardware_id: str
     """The DMI UUID of the machine, which is untrusted text."""
     hostname: str
@@ -89,7 +91,10 @@ async def send(
     hardware_id: str,
     body: bytes | None = None,
 ) -> Response:
-    """Send one request. Raises `RegistrationFailed` if there is no response."""
+    """Send one request for the inventory entry `hardware_id`.
+
+    Raises `RegistrationFailed` without a response.
+    """
     url = f"{base_url.rstrip('/')}/servers/{path_segment(hardware_id)}"
     headers = authorization(token) | ({b"Content-Type": b"application/json"} if body is not None else {})
     try:
@@ -105,6 +110,7 @@ async def send(
 
 
 def refused(response: Response, base_url: str, token: Secret | None) -> RegistrationFailed:
+    """Build the error for a response that is no success. Client errors are permanent, except `RETRIED`."""
     return RegistrationFailed(
         f"the inventory at {base_url} answered {summary(response, token)}",
         permanent=response.is_client_error and response.status_code not in RETRIED,
@@ -112,8 +118,10 @@ def refused(response: Response, base_url: str, token: Secret | None) -> Registra
 
 
 def path_segment(hardware_id: str) -> str:
-    """Percent-encode the id as one path segment (RFC 3986 §3.3). Raises `RegistrationFailed` if
-    impossible."""
+    """Percent-encode the ID as one path segment (RFC 3986 §3.3).
+
+    Raises `RegistrationFailed` if that is impossible.
+    """
     # Encoded dots do not help: "%2E%2E" also means "..".
     if not hardware_id.isprintable() or not hardware_id.strip(". "):
         raise RegistrationFailed(f"{hardware_id[:60]!r} is not a valid hardware id", permanent=True)
@@ -121,6 +129,10 @@ def path_segment(hardware_id: str) -> str:
 
 
 def authorization(token: Secret | None) -> dict[bytes, bytes]:
+    """Return the bearer header for the token, or no header without one.
+
+    Raises `RegistrationFailed` if the token has characters that a header cannot carry.
+    """
     if not token:
         return {}
     # The HTTP library would show the token in its error.
@@ -132,11 +144,11 @@ def authorization(token: Secret | None) -> dict[bytes, bytes]:
 
 
 def summary(response: Response, token: Secret | None) -> str:
-    """The status and the start of the response, on one line and without the token."""
-    said = response.text
+    """Return the status and the start of the response, on one line and without the token."""
+    text = response.text
     if response.has_redirect_location:
-        said = f"(not followed) {response.headers['Location']}"
-    line = without(token, f"{response.status_code} {response.reason_phrase} {said}")[:1000]
+        text = f"(not followed) {response.headers['Location']}"
+    line = without(token, f"{response.status_code} {response.reason_phrase} {text}")[:1000]
     return " ".join("".join(c if c.isprintable() else " " for c in line).split())[:240]
 
 
@@ -148,7 +160,10 @@ class InventoryRemoval:
     environ: Mapping[str, str] = field(repr=False)
 
     async def remove(self, host: Host) -> str:
-        """Remove a host, and return what to report. Raises `InventoryFailed`."""
+        """Delete the host's entry from the inventory, if one is configured, and return a message for the log.
+
+        Raises `InventoryFailed`.
+        """
         section = self.config.infrastructure
         if not section.base_url:
             return "no inventory is configured"

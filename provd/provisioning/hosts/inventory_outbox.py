@@ -23,7 +23,10 @@ ATTEMPT_SECONDS = 60.0
 
 
 def put(change: Change, section: InfrastructureSection, host: Host, operation: Operation) -> None:
-    """Queue the registration of a host, in the same transaction that makes it ready."""
+    """Queue the registration of a host in the inventory, in the same transaction that makes it ready.
+
+    It does nothing without an inventory, and only logs a warning if the server type is not mapped.
+    """
     if not section.base_url:
         return
     type_id = section.server_type_map.get(host.server_type)
@@ -81,6 +84,7 @@ async def _deliver(
     client: AsyncClient,
     pending: Pending,
 ) -> None:
+    """Send one queued registration, and then remove it from the outbox or schedule its retry."""
     registration = Registration(
         hardware_id=pending.hardware_id,
         hostname=pending.hostname,
@@ -97,6 +101,7 @@ async def _deliver(
             error = str(exc)
 
     def write(change: Change) -> None:
+        """Record and log the result of the attempt, unless the queued entry has changed meanwhile."""
         if inventory_outbox.of_host(change.db, pending.host_id) != pending:
             return  # the host was removed, or queued again, in the meantime
         if not error:

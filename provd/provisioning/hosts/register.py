@@ -39,6 +39,8 @@ class HostDefinition:
 
 
 class HostRegistry:
+    """Registers, configures, protects and removes hosts in provd's database."""
+
     def __init__(
         self, config: Config, server_types: ServerTypes, fleet: Fleet, power_passwords: PowerPasswords
     ) -> None:
@@ -48,11 +50,15 @@ class HostRegistry:
         self._power_passwords = power_passwords
 
     async def register(self, wanted: HostDefinition, by: str) -> Host:
-        """Like `add`, in its own transaction."""
+        """Register a host as `add` does, in a transaction of its own."""
         return await self._fleet.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
 
     def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
-        """Raises `Invalid` if the host could not be installed, and `Conflict` if MAC or name are in use."""
+        """Register a host, with a name and an address from `allocator` where it needs them, and return it.
+
+        If the machine was imported and is still unconfigured, that host is updated instead. Raises `Invalid`
+        if the host could not be installed, and `Conflict` if its MAC address or name is in use.
+        """
         server_type = self._server_type(wanted.server_type)
         name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
         if (imported := self._imported(change.db, wanted)) is not None:
@@ -70,9 +76,9 @@ class HostRegistry:
             identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
         elif label:  # reported by the machine itself, so somebody has to confirm it
             identities.put(change.db, host.id, HostIdentity(known=parse_label(label)))
-        found, doubt = node_machines.of_host(change.db, host), ""
-        if found is not None and not found.member.is_called(name):
-            doubt = f". It may be {found.member}: both have {found.evidence}"
+        recognized, doubt = node_machines.of_host(change.db, host), ""
+        if recognized is not None and not recognized.member.is_called(name):
+            doubt = f". It may be {recognized.member}: both have {recognized.evidence}"
         change.note(
             NewActivity(
                 event=Event.HOST_REGISTERED,
@@ -84,21 +90,25 @@ class HostRegistry:
         return self._protect(change, host, wanted.protected, by) if wanted.protected else host
 
     def _imported(self, db: Db, wanted: HostDefinition) -> Host | None:
-        """The host that Connect has made of this machine, unless the owner has used or configured it."""
+        """Return the host that was imported for this machine when the cluster was connected.
+
+        None if there is none, or if the owner has used or configured it.
+        """
         if wanted.server_type == IMPORTED or IMPORTED not in self._server_types.current:
             return None
         name = _fixed_name(db, evolve(wanted, hostname=None))
         if name is None or name not in hosts.hostnames(db):
             return None
         host = hosts.named(db, name)
-        is_mac_free = all(one.id == host.id for one in hosts.find_by_mac(db, [wanted.mac]))
+        is_mac_free = all(other.id == host.id for other in hosts.find_by_mac(db, [wanted.mac]))
         is_plain = evolve(host.options, disks=None) == HostOptions()
         return host if is_mac_free and is_plain and awaits_type(db, self._server_types, host) else None
 
     def update(self, change: Change, host: Host, wanted: HostDefinition, by: str) -> Host:
-        """Change only what differs. Without a `serial` or `protected`, the host keeps its own.
+        """Update a registered host to match its definition, and return it.
 
-        Raises `Conflict` for what cannot change, and `Invalid` if the host could not be installed.
+        Only what differs is changed. Without a `serial` or `protected`, the host keeps its own. Raises
+        `Conflict` for what cannot change, and `Invalid` if the host could not be installed.
         """
         if wanted.hostname not in (None, host.hostname):
             raise Conflict(
@@ -129,15 +139,20 @@ class HostRegistry:
         return host
 
     def _server_type(self, key: str) -> ServerType:
-        found = self._server_types.current.get(key)
-        if found is None:
+        """Return the server type with this key. Raises `Invalid` if there is none."""
+        server_type = self._server_types.current.get(key)
+        if server_type is None:
             known = ", ".join(sorted(self._server_types.current)) or "none"
             raise Invalid(
                 f"server type {key!r} not found in server-types.yaml; it has {known}", "server_type"
             )
-        return found
+        return server_type
 
     def _change_type(self, change: Change, host: Host, key: str, by: str) -> Host:
+        """Change the host's server type, and log it.
+
+        Raises `Conflict` if the host is busy, and `Invalid` if it could not be installed with that type.
+        """
         server_type = self._server_type(key)
         if (busy := operations.busy(change.db, host)) is not None:
             raise Conflict(busy)
@@ -169,11 +184,12 @@ class HostRegistry:
     async def configure(self, host_id: HostId, options: HostOptions, by: str) -> Host:
         """Replace all options of a host. Raises `Invalid` if it could not be installed.
 
-        Boot options apply from the next network boot, the others from the next rebuild.
+        Boot options apply from the next PXE boot, the others from the next rebuild.
         """
         return await self._fleet.change(lambda change: self._configure(change, host_id, options, by))
 
     def _configure(self, change: Change, host_id: HostId, options: HostOptions, by: str) -> Host:
+        """Replace and validate the host's options, and store its power passwords separately."""
         hosts.set_options(change.db, host_id, without_passwords(options))
         host = self._checked(change, host_id)
         self._power_passwords.save(change.db, host, options)
@@ -183,6 +199,7 @@ class HostRegistry:
         return host
 
     def _checked(self, change: Change, host_id: HostId) -> Host:
+        """Read the host again, and return it. Raises `Invalid` if no install plan can be made for it."""
         host = hosts.get(change.db, host_id)
         server_type = self._server_types.of(host)
         if server_type is not None:
@@ -190,12 +207,16 @@ class HostRegistry:
         return host
 
     async def protect(self, host_id: HostId, reason: str, by: str) -> Host:
-        """Block rebuilds; an empty `reason` allows them again. Raises `Conflict` during an operation."""
+        """Protect the host against rebuilds, or remove the protection if `reason` is empty.
+
+        Protecting it raises `Conflict` during an operation.
+        """
         return await self._fleet.change(
             lambda change: self._protect(change, hosts.get(change.db, host_id), reason, by)
         )
 
     def _protect(self, change: Change, host: Host, reason: str, by: str) -> Host:
+        """Set and log the host's protection in this transaction. An empty `reason` removes it."""
         if reason and (busy := operations.busy(change.db, host)) is not None:
             raise Conflict(busy)
         hosts.protect(change.db, host.id, reason)
@@ -231,8 +252,10 @@ class HostRegistry:
         return await self._fleet.change(write)
 
     async def remove(self, host_id: HostId, by: str) -> None:
-        """Remove a host from provd without changing the machine. Raises `Conflict` if an operation uses
-        it."""
+        """Remove a host from provd without changing the machine.
+
+        Raises `Conflict` if an operation uses it.
+        """
 
         def write(change: Change) -> None:
             host = hosts.get(change.db, host_id)
@@ -254,12 +277,15 @@ class HostRegistry:
 
 
 def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
-    """The name that the operator or the cluster has given the machine. Raises `Conflict` if they differ."""
-    found = recognize(node_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
-    if found is None:
+    """Return the name that the operator or the cluster has given the machine, or None if it has none.
+
+    Raises `Conflict` if the two differ.
+    """
+    recognized = recognize(node_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
+    if recognized is None:
         return wanted.hostname
-    if wanted.hostname is not None and not found.member.is_called(wanted.hostname):
+    if wanted.hostname is not None and not recognized.member.is_called(wanted.hostname):
         raise Conflict(
-            f"{wanted.mac} is a network card of {found.member}: register it as {found.member.name}"
+            f"{wanted.mac} is a network card of {recognized.member}: register it as {recognized.member.name}"
         )
-    return wanted.hostname or parse_hostname(found.member.name)
+    return wanted.hostname or parse_hostname(recognized.member.name)

@@ -1,4 +1,4 @@
-"""The server type of a host that nobody has registered by hand."""
+"""Chooses the server type of a host that nobody has registered by hand."""
 
 from provd.admin.settings import keys
 from provd.admin.settings.settings import DEFAULT_TYPE, Settings
@@ -14,24 +14,31 @@ IMPORTED = "imported"
 
 
 def is_placeholder(server_types: ServerTypes, key: str) -> bool:
-    """Whether it is the type that `type_for_nodes` adds, which nobody has chosen."""
+    """Whether `key` is the placeholder type that `type_for_nodes` adds, which nobody has chosen."""
     return key == IMPORTED and key not in server_types.from_file and len(server_types.current) > 1
 
 
 def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
-    """Connect imports before the owner can choose, so a later choice still counts for an unused host."""
+    """Whether the host was imported with the placeholder server type, and has had no operation since.
+
+    Connecting a cluster imports its nodes before the owner can choose a type, so a later choice still applies
+    to such a host.
+    """
     is_unused = host.state is State.READY and operations.last_kind(db, host.id) is None
     return is_unused and is_placeholder(server_types, host.server_type)
 
 
 def default_server_type(server_types: ServerTypes) -> str | None:
-    """None: an operator has to choose."""
+    """Return the type for a new host: `default`, or the only one. None if the operator has to choose."""
     known = [key for key in server_types.current if not is_placeholder(server_types, key)]
     return DEFAULT if DEFAULT in known else known[0] if len(known) == 1 else None
 
 
 def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
-    """Raises `Invalid`."""
+    """Return the key of the `wanted` server type, or else of the default.
+
+    Raises `Invalid` if there is none.
+    """
     key = wanted or default_server_type(server_types)
     if key is None or key not in server_types.current:
         known = ", ".join(sorted(server_types.current)) or "none"
@@ -40,9 +47,10 @@ def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
 
 
 async def type_for_nodes(server_types: ServerTypes, settings: Settings) -> str:
-    """Instead of guessing among several types, provd stores one that adds nothing to a node.
+    """Return the server type for imported nodes: the default, or else a placeholder that this creates.
 
-    It is not called `default`, so that the owner still chooses for a new machine. Raises `Refused`.
+    provd does not guess among several types, and the placeholder adds nothing to a node. It is not called
+    `default`, so that the owner still chooses for a new machine. Raises `Refused`.
     """
     if (default := default_server_type(server_types)) is not None:
         return default

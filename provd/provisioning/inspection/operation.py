@@ -26,6 +26,10 @@ from provd.store.host_changes import Change
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
+    """Begin an inspection: choose the image of the live system, and let the machine boot it.
+
+    Raises `Conflict` if the host is busy or protected, or if there is no image.
+    """
     check_can_go(host, services[Protection])
     installer_access = services[DiskWipe].installer_access
     image = installer_access.find_live_image(change.db)
@@ -38,6 +42,7 @@ def _start(
 
 
 def _offer(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Let the machine boot the live system until a new deadline, unless it has reported already."""
     until = services[HostDeadlines].installer_end(host, operation, change.at)
     offer = Inspection(offered_at=change.at, offered_until=until)
     before = inspections.find(change.db, operation.id)
@@ -46,6 +51,10 @@ def _offer(services: Services, change: Change, host: Host, operation: Operation)
 
 
 async def _wait_for_report(context: Context) -> str:
+    """PXE-boot the machine, wait for its hardware report, and return a description of the machine.
+
+    Raises `DeadlinePassed` if no report comes in time.
+    """
     fleet, host, operation = context.fleet, context.host, context.operation
     inspection = fleet.store.read(lambda db: inspections.get(db, operation.id))
     machine = inspection.machine

@@ -1,4 +1,4 @@
-"""Makes a system that the owner has installed the node, as the answer file and the first boot would."""
+"""The steps that set up a manually installed system as the answer file and the first boot would."""
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -29,11 +29,15 @@ from provd.store.database import now
 from provd.store.host_changes import Change
 
 STEP_SECONDS = 600.0
-"""A step may have to build the initrd."""
+"""The time limit for each step. A step may have to build the initrd."""
 PER_NODE_SECONDS = 30.0
 
 
 def _install_plan(context: Context) -> InstallPlan:
+    """Return the install plan of the operation's host under its node name.
+
+    Raises `CannotInstall` if invalid.
+    """
     services, host = context.services, evolve(context.host, hostname=context.node)
     plan = plan_or_reason(services.config, services[HostProfiles].server_types.of(host), host)
     if isinstance(plan, str):
@@ -42,18 +46,23 @@ def _install_plan(context: Context) -> InstallPlan:
 
 
 async def _restore_plan(context: Context) -> Plan:
+    """Return the plan for restoring the configuration backup, or a clean plan if no backup is usable."""
     with suppress(Incomplete):  # The steps that restore report it.
         if (plan := await restore_plan(context)) is not None:
             return plan
     return Plan(Settings({}), Restore.CLEAN, context.services[HostProfiles].of(context.host))
 
 
-async def _first_boot(context: Context) -> str:
+async def _set_up_ssh(context: Context) -> str:
+    """Run the first-boot script's SSH and GPU setup, remove earlier temporary keys, and add root's SSH keys.
+
+    Returns the step's result text. Raises `ProfileFailed`.
+    """
     ssh, server_type = context.ssh, context.services[HostProfiles].server_types.of(context.host)
-    fresh = context.store.read(lambda db: manual_installs.last(db, context.host_id))
-    assert fresh is not None
+    install = context.store.read(lambda db: manual_installs.last(db, context.host_id))
+    assert install is not None
     command = manual_install_command(gpu=server_type is not None and server_type.gpu, ssh_port=ssh.port)
-    done = await evolve(ssh, port=fresh.ssh_port).run_command(context, command)
+    done = await evolve(ssh, port=install.ssh_port).run_command(context, command)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
     await system.drop_earlier_keys(context.run, ssh.key.body)
@@ -62,17 +71,23 @@ async def _first_boot(context: Context) -> str:
 
 
 async def _cluster_time(context: Context) -> int:
+    """Return the time of another node of the cluster, in seconds since 1970."""
     with trio.fail_after(PER_NODE_SECONDS):
         return system.parse_time((await context.services.admin.run(system.TIME, avoid=context.node)).stdout)
 
 
 async def _own_time() -> int:
+    """Return the time of provd's own machine, in seconds since 1970."""
     await trio.lowlevel.checkpoint()
     return int(now().timestamp())
 
 
-async def _clock(context: Context) -> str:
-    """provd's own clock can be behind: a Raspberry Pi without the internet resumes where it has stopped."""
+async def _set_clock(context: Context) -> str:
+    """Set the new system's clock from the cluster, or else from provd, and return what changed.
+
+    provd's own clock only moves it forward, because that can be behind: a Raspberry Pi without the internet
+    resumes where it has stopped. If the clock cannot be set, this only logs a warning.
+    """
     services = context.services
     try:
         if services.access.joins(context.host) and not is_first_node(context) and services.admin.key:
@@ -85,7 +100,11 @@ async def _clock(context: Context) -> str:
         return message
 
 
-async def _address(context: Context) -> str:
+async def _set_address(context: Context) -> str:
+    """Move the new system to the node's static address, if it has one, and store that address.
+
+    Returns the step's result text.
+    """
     ssh, wanted = context.ssh, _install_plan(context).address
     if wanted is None:
         return f"it keeps {ssh.address}"
@@ -101,15 +120,22 @@ async def _address(context: Context) -> str:
     return f"it has {wanted.cidr}"
 
 
-async def _cards(context: Context) -> str:
+async def _name_nics(context: Context) -> str:
+    """Give the new system's NICs the names that the node had, and return what changed."""
     return await nics.name_cards(context.run, await _restore_plan(context))
 
 
-async def _name(context: Context) -> str:
+async def _set_name(context: Context) -> str:
+    """Set the new system's host name, domain, time zone and DNS server from the install plan."""
     return await system.set_name(context.run, _install_plan(context), context.ssh.address)
 
 
 def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], advice: str) -> Step:
+    """Build the step `adapt_NAME`, which runs `action` with a time limit.
+
+    If that fails or times out, the step raises `CannotInstall` with `advice`.
+    """
+
     async def do(context: Context) -> str:
         try:
             with trio.fail_after(STEP_SECONDS):
@@ -125,16 +151,19 @@ def _step(name: str, title: str, action: Callable[[Context], Awaitable[str]], ad
 
 
 ADAPT = (
-    _step("ssh", "Set up SSH", _first_boot, "Check that it runs, and that no firewall blocks its SSH ports."),
-    _step("clock", "Set its clock", _clock, "Check that it runs."),
+    _step("ssh", "Set up SSH", _set_up_ssh, "Check that it runs, and that no firewall blocks its SSH ports."),
+    _step("clock", "Set its clock", _set_clock, "Check that it runs."),
     _step(
         "address",
         "Give it the node's address",
-        _address,
+        _set_address,
         "It keeps the network of its installation. Check that the node's address is free, and that its "
         "switch port carries the node's network.",
     ),
-    _step("cards", "Name its network cards", _cards, "Restart it."),
-    _step("name", "Give it the node's name", _name, "Read `journalctl -u pve-cluster` there."),
+    _step("cards", "Name its network cards", _name_nics, "Restart it."),
+    _step("name", "Give it the node's name", _set_name, "Read `journalctl -u pve-cluster` there."),
 )
-"""Only the first one can log in before the cluster's SSH port is open."""
+"""The steps that adapt the system, in order.
+
+Only the first can log in before the cluster's SSH port is open.
+"""

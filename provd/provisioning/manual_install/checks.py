@@ -1,4 +1,4 @@
-"""Whether the system that the owner has installed may become the host."""
+"""The preflight checks of whether a manually installed system may become the host."""
 
 from collections.abc import Callable
 
@@ -15,62 +15,73 @@ FRESH = "fresh system"
 
 
 def fresh(facts: Facts, target: Target) -> Check:
+    """Check that the target is an unused new installation, or the system of the last, failed attempt.
+
+    A used system, or one with the SSH host key of a known node, blocks without an override.
+    """
     system = target.system
-    it = f"The system at {system.address} ({one_line(target.fresh.name)})"
+    subject = f"The system at {system.address} ({one_line(target.fresh.name)})"
     why = target.fresh.why_used(continues_revival=system.is_resumed and bool(facts.new_cluster))
     if target.known_as:
         why = f"it has the SSH host key of {target.known_as}"
     if system.is_resumed and (node := facts.lookup.node(facts.name)) is not None and node.online and why:
         advice = f"Do not install it again. Mark {facts.name} as ready, and then repair it."
-        return impossible(FRESH, f"{it} is in the cluster since the last attempt.", advice=advice)
+        return impossible(FRESH, f"{subject} is in the cluster since the last attempt.", advice=advice)
     if why:
         return impossible(
             FRESH,
-            f"{it} is not a new installation: {why}. provd has not changed it.",
+            f"{subject} is not a new installation: {why}. provd has not changed it.",
             advice="Check the address, and that the machine has not started an old system disk. If you need "
             "nothing of that system, install Proxmox VE there again.",
         )
     state = "is that of the last attempt, which provd continues" if system.is_resumed else "is unused"
-    return ok(FRESH, f"{it} {state}.", system.machine.described)
+    return ok(FRESH, f"{subject} {state}.", system.machine.described)
 
 
 def release(facts: Facts, target: Target) -> Check:
-    """A join compares no releases."""
-    has, known = target.fresh.release, Releases.of(facts.restoration.newest, facts.survey)
-    it = f"The new system has Proxmox VE {target.release}"
+    """Check that the new system's Proxmox VE release fits the cluster and the node's old system.
+
+    The join itself compares no releases.
+    """
+    installed, known = target.fresh.release, Releases.of(facts.restoration.newest, facts.survey)
+    summary = f"The new system has Proxmox VE {target.release}"
     if (best := known.best) is None:
-        return warning("release", f"{it}. provd does not know the release of the cluster.")
+        return warning("release", f"{summary}. provd does not know the release of the cluster.")
     newest = max(known.cluster)
-    message = f"{it}, but the cluster has {wording.release(newest)}."
+    message = f"{summary}, but the cluster has {wording.release(newest)}."
     advice = f"Install it again with Proxmox VE {wording.release(best)}."
-    if has[0] < min(known.cluster)[0]:
+    if installed[0] < min(known.cluster)[0]:
         return impossible("release", message, advice=advice)
-    if has[0] > max(newest, best)[0]:
+    if installed[0] > max(newest, best)[0]:
         advice += " If you override this check, settings that belong to the old release do not come back."
         return blocked("release", message, advice=advice)
-    if has[0] < newest[0]:
+    if installed[0] < newest[0]:
         return warning("release", message, advice="Upgrade it to that major release yourself afterwards.")
-    if has < newest:
+    if installed < newest:
         advice = "provd updates it when it reaches a repository. Newer guests and ZFS pools may need that."
         return warning("release", message, advice=advice)
-    if has < best:
+    if installed < best:
         message = (
-            f"{it}, but {facts.name} had {wording.release(best)}, which its guests and ZFS pools may need."
+            f"{summary}, but {facts.name} had {wording.release(best)}, "
+            "which its guests and ZFS pools may need."
         )
         return warning("release", message, advice=advice)
-    if has > newest and facts.cluster is not None:
+    if installed > newest and facts.cluster is not None:
         return warning("release", message, advice="Update the other nodes before you migrate guests to them.")
-    return ok("release", f"{it}, which fits the cluster.")
+    return ok("release", f"{summary}, which fits the cluster.")
 
 
 def old_disk(facts: Facts, target: Target) -> Check | None:
-    """The installer renames the volume group or pool of another system."""
-    found = [disk.described for disk in target.other_disks if installer_pools(disk.contents)]
-    if not found:
+    """Warn if another disk of the machine still holds an old Proxmox VE system.
+
+    Otherwise return None. The installer renames the volume group or pool of such a system.
+    """
+    disks = [disk.described for disk in target.other_disks if installer_pools(disk.contents)]
+    if not disks:
         return None
     return warning(
         "old system disk",
-        f"{listed(found)} has an old system, perhaps with disks of guests. provd neither uses nor erases it.",
+        f"{listed(disks)} has an old system, perhaps with disks of guests. provd neither uses nor erases it.",
         advice="Make sure that the machine never starts from it.",
     )
 
@@ -86,4 +97,5 @@ CHECKS: tuple[Callable[[Facts, Target], Check | None], ...] = (
 
 
 def check_target(facts: Facts) -> list[Check | None]:
+    """Run all checks of the manually installed system. The list is empty if there is no such system."""
     return [] if facts.onto is None else [check(facts, facts.onto) for check in CHECKS]

@@ -1,4 +1,4 @@
-"""Whether the owner's choices in the installer fit the node."""
+"""Checks whether what the owner has chosen in the installer fits the node."""
 
 from provd.domain.checks import Check, blocked, impossible, warning
 from provd.domain.cluster.cluster import Survey
@@ -12,12 +12,20 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def local_storage(facts: Facts, target: Target) -> Check | None:
-    """A join replaces the new system's list of storages with that of the cluster."""
+    """Return a failed check if the new system lacks the local guest storage that the node needs, else None.
+
+    A join replaces the new system's list of storages with that of the cluster. The check blocks if the node
+    has a configuration backup, and otherwise warns.
+    """
     old = facts.restoration.newest
     machine = machine_of(old) if old is not None else None
     needed = _storage_of(machine.layout if machine is not None else None)
     if isinstance(facts.survey, Survey) and (storages := facts.survey.storages) is not None:
-        here = {one.id for one in storages if not one.nodes or any(map(facts.is_this_host, one.nodes))}
+        here = {
+            storage.id
+            for storage in storages
+            if not storage.nodes or any(map(facts.is_this_host, storage.nodes))
+        }
         needed = here.intersection(needed or LOCAL_STORAGE.values())
     elif old is not None and (saved := old.names("storage-places")):
         needed &= saved
@@ -34,37 +42,47 @@ def local_storage(facts: Facts, target: Target) -> Check | None:
 
 
 def _storage_of(layout: Layout | None) -> set[str]:
+    """Return the name of the guest storage that the installer creates for this file system, as a set.
+
+    It is empty if the file system is unknown.
+    """
     return {LOCAL_STORAGE[options_key(layout.filesystem)]} if layout and layout.filesystem else set()
 
 
 def switch_port(facts: Facts, target: Target) -> Check | None:
-    """It gets the node's address on the card and with the tag that it has now."""
-    wanted, now, name = facts.host.options.address, target.system.ip, "switch port"
+    """Return a failed check if the new system's network, NIC or VLAN tag does not fit the node, else None.
+
+    The system gets the node's static address on the NIC and with the tag that it has now.
+    """
+    wanted, ip, name = facts.host.options.address, target.system.ip, "switch port"
     if wanted is None:
         return None
     again = f"Install it again with the address {wanted.cidr}, as the installer sheet says."
-    message = f"The new system has {now}, which is outside the network of {wanted.cidr}."
-    if now.version != wanted.cidr.version:
+    message = f"The new system has {ip}, which is outside the network of {wanted.cidr}."
+    if ip.version != wanted.cidr.version:
         return impossible(name, message, advice=again)
-    ways = network.management_uplinks(target.fresh.network, now)
-    same_tag = not facts.uplinks or {one.tag for one in ways} & {one.tag for one in facts.uplinks}
-    if now not in wanted.cidr.network:
+    uplinks = network.management_uplinks(target.fresh.network, ip)
+    same_tag = not facts.uplinks or {link.tag for link in uplinks} & {link.tag for link in facts.uplinks}
+    if ip not in wanted.cidr.network:
         advice = f"{again} Go on only if its switch port carries both networks in the same way."
         return (warning if same_tag else blocked)(name, message, advice=advice)
     old = facts.restoration.newest
-    cards = {one.card for one in facts.uplinks}
-    if old is None or not cards or (same_tag and network.cards(old).get(str(target.mac)) in cards):
+    nics = {uplink.card for uplink in facts.uplinks}
+    if old is None or not nics or (same_tag and network.cards(old).get(str(target.mac)) in nics):
         return None
     return warning(
         name,
         f"The new system uses another network card or VLAN tag than {facts.name} had on "
-        f"{listed(sorted(cards))}. If its saved network does not work, it keeps that of the installer.",
+        f"{listed(sorted(nics))}. If its saved network does not work, it keeps that of the installer.",
         advice="Connect the cables as they were, and follow the installer sheet.",
     )
 
 
 def ssh_port(facts: Facts, target: Target) -> Check | None:
-    """provd only adds a port other than 22."""
+    """Return a blocking check if the nodes use SSH port 22 but the new system does not, else None.
+
+    provd can add any other port to the system, but not port 22.
+    """
     if facts.ssh.port != 22 or target.system.ssh_port == 22:
         return None
     return impossible(

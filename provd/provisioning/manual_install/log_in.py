@@ -1,4 +1,4 @@
-"""Gives a system that the owner has installed the temporary SSH key, while the request has its password."""
+"""Installs the temporary SSH key on a manually installed system, while the request has its password."""
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
@@ -23,7 +23,11 @@ SECONDS = 30.0
 async def with_key(
     reader: ManualInstallReader, onto: ManualLogin | None, options: RebuildOptions
 ) -> AsyncIterator[RebuildOptions]:
-    """Start the operation inside. If it is refused, the key is removed again. Raises `Conflict`."""
+    """Install a new temporary SSH key on the system `onto`, and yield the options with that key.
+
+    Start the operation inside the block. If it is refused, the key is removed again. Without a manual
+    installation, the options are yielded unchanged. Raises `Conflict`.
+    """
     if onto is None or options.manual_install is None:
         yield options
         return
@@ -44,6 +48,7 @@ async def with_key(
 
 
 async def _require_login(system: ManualInstall, key: KeyPair) -> None:
+    """Raise `Conflict` unless provd can log in to the system as root over SSH with `key`."""
     try:
         with trio.fail_after(SECONDS):
             async with connect(system.address, system.ssh_port, "root", key, system.host_keys):

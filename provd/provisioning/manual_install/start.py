@@ -34,6 +34,7 @@ from provd.store.host_changes import Change
 from provd.store.host_os import config_backup
 
 UNREGISTERED = HostId(0)
+"""The ID of a host that exists only in memory, for the checks."""
 
 
 @frozen(kw_only=True)
@@ -52,6 +53,8 @@ class AddRequest:
 
 @frozen(kw_only=True, eq=False)
 class SystemAdder:
+    """Checks a manually installed system, and starts the operation that joins it to the cluster."""
+
     store: Store
     server_types: ServerTypes
     access: ClusterAccess
@@ -62,7 +65,10 @@ class SystemAdder:
     operations: Operations
 
     async def check(self, request: AddRequest) -> tuple[PreflightReport, Facts]:
-        """It changes and registers nothing. Raises `Invalid` and `Conflict`."""
+        """Read the system, and return the preflight report and facts for adding it as a new node.
+
+        It changes and registers nothing. Raises `Invalid` and `Conflict`.
+        """
         if not self.access.exists:
             advice = "To begin with this system, run `provd cluster connect ADDRESS --create-cluster NAME`."
             raise Conflict("provd has no cluster that a node could join.", advice=[advice])
@@ -81,7 +87,10 @@ class SystemAdder:
         return evolve(run_checks(facts), participle="added"), facts
 
     async def start(self, request: AddRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, `Invalid` and `Conflict`. Then no host was registered."""
+        """Run the checks, register the system as a host, and start the operation that adds it to the cluster.
+
+        Raises `BlockedByChecks`, `Invalid` and `Conflict`. Then no host was registered.
+        """
         report, facts = await self.check(request)
         report.raise_unless_named(request.force)
         if facts.cluster is None:  # It could list a node with this name.
@@ -94,7 +103,11 @@ class SystemAdder:
         return operation
 
     def _host(self, request: AddRequest, target: Target, db: Db) -> Host:
-        """An inspection or an earlier attempt may have registered the machine."""
+        """Return the host that the system would become, without storing it.
+
+        It is based on the existing host if an inspection or an earlier attempt has registered the machine.
+        Raises `Invalid` if the name is taken.
+        """
         known = _unused_host(db, target)
         name = request.hostname or parse_hostname(target.fresh.name)
         if name in hosts.hostnames(db) - {known and known.hostname}:
@@ -117,8 +130,12 @@ class SystemAdder:
         )
 
     def _register(self, host: Host, by: str, change: Change) -> Host:
+        """Store `host`: register it if it is new, and set its name, server type and address.
+
+        Raises `Invalid` if another host has the name.
+        """
         db, host_id = change.db, host.id
-        if any(one.hostname == host.hostname and one.id != host_id for one in hosts.everyone(db)):
+        if any(other.hostname == host.hostname and other.id != host_id for other in hosts.everyone(db)):
             raise _name_is_taken(host.hostname)
         if host_id == UNREGISTERED:
             options = HostOptions(address=host.options.address)
@@ -133,6 +150,7 @@ class SystemAdder:
 
 
 def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
+    """Return the operation's options for a manual installation, with the blocked checks as overridden."""
     assert facts.onto is not None
     return RebuildOptions(
         manual_install=facts.onto.system, overridden=report.blockers, qdevice=has_qdevice(facts)
@@ -140,9 +158,12 @@ def options_of(report: PreflightReport, facts: Facts) -> RebuildOptions:
 
 
 def _unused_host(db: Db, target: Target) -> Host | None:
-    """Raises `Conflict` if the machine is or was a node."""
-    found = hosts.find_by_mac(db, [one.mac for one in target.system.machine.links])
-    for host in found:
+    """Return the registered host that has one of the system's MAC addresses, or None.
+
+    Raises `Conflict` if the machine is or was a node.
+    """
+    matches = hosts.find_by_mac(db, [link.mac for link in target.system.machine.links])
+    for host in matches:
         is_same_system = target.system.machine_id in manual_installs.unfinished(db, host.id)
         if is_same_system and host.state is State.FAILED and has_joined(db, host.id):
             raise Conflict(f"{host.hostname} has already joined the cluster.", advice=[MARK_AS_READY])
@@ -151,8 +172,9 @@ def _unused_host(db: Db, target: Target) -> Host | None:
             replace = f"provd host replace {host.hostname} --onto {target.system.address}"
             advice = f"To bring that node back, run `{replace}`. Otherwise remove that host first."
             raise Conflict(f"This machine is the host {host.hostname}.", advice=[advice])
-    return next(iter(found), None)
+    return next(iter(matches), None)
 
 
 def _name_is_taken(name: str) -> Invalid:
+    """Build the error for a host name that another machine has."""
     return Invalid(f"another machine is called {name}: choose another name, or replace that node", "hostname")

@@ -1,4 +1,4 @@
-"""Takes a system that the owner has installed, in place of the network boot and the installation.
+"""The step that takes over a manually installed system, in place of the PXE boot and the installation.
 
 The request has given it the temporary SSH key, so no step needs its password.
 """
@@ -23,14 +23,18 @@ from provd.store import hosts, steps
 from provd.store.baremetal import identities
 from provd.store.host_changes import Change
 
-LOOK_SECONDS = 120.0
+READ_SECONDS = 120.0
 
 
 async def _take_over(context: Context) -> str:
+    """Verify that the manually installed system is still unused, and record it as the host's system.
+
+    A repeated step skips both. Returns its address and description, or raises `CannotInstall`.
+    """
     system = manual_install_of(context)
     assert system is not None
     if context.host.state in SETTLED:
-        if problem := await _look_again(context, system):
+        if problem := await _recheck_unused(context, system):
             raise CannotInstall(
                 f"provd does not take the system at {system.address}: {problem.rstrip('.')}.",
                 advice=["Check that system, and start again."],
@@ -39,18 +43,22 @@ async def _take_over(context: Context) -> str:
     return f"{system.address}: {system.machine.described}"
 
 
-async def _look_again(context: Context, system: ManualInstall) -> str:
-    """The operation may have waited since its checks."""
+async def _recheck_unused(context: Context, system: ManualInstall) -> str:
+    """Read the system again, and return why it cannot be taken over, or an empty text if it is still unused.
+
+    The operation may have waited since its checks.
+    """
     try:
-        with trio.fail_after(LOOK_SECONDS):
+        with trio.fail_after(READ_SECONDS):
             run = partial(context.services.keys.ssh_to(context, system).run_command, context)
-            found = await read_system(run)
+            installed = await read_system(run)
     except (OutsideFailed, trio.TooSlowError) as exc:
         return str(exc) or "it does not answer over SSH"
-    return found.why_used(continues_revival=system.is_resumed and revival_of(context) is not None)
+    return installed.why_used(continues_revival=system.is_resumed and revival_of(context) is not None)
 
 
 def _record(context: Context, system: ManualInstall, change: Change) -> None:
+    """Store the system's layout, address, host keys, identity and hardware, and record the takeover."""
     db, host_id = change.db, context.host_id
     host = system.given_to(hosts.get(db, host_id))
     hosts.set_options(db, host_id, host.options)
@@ -59,7 +67,7 @@ def _record(context: Context, system: ManualInstall, change: Change) -> None:
     hosts.set_host_keys(db, host_id, system.host_keys)
     identities.put(db, host_id, HostIdentity(known=system.machine, confirmed=True))
     replace_hardware(change, host_id, system.hardware)
-    # Pages would show the lock-out of the old system under the title of the network boot.
+    # Pages would show the lock-out of the old system under the title of the PXE boot.
     lock_out = [row.name for row in steps.of(db, context.operation.id) if row.phase == State.PXE_READY]
     steps.move(db, context.operation.id, lock_out, TAKE_OVER.name)
     by = context.operation.started_by

@@ -1,4 +1,4 @@
-"""What a system says about itself. All of it is untrusted text."""
+"""Reads what a manually installed system reports about itself. All of it is untrusted text."""
 
 import re
 from collections import defaultdict
@@ -26,6 +26,7 @@ from provd.system.ssh import Completed
 Run = Callable[[str], Awaitable[Completed]]
 
 OWN_STORAGES = frozenset({"local", "local-lvm", "local-zfs", "local-btrfs"})
+"""The storages that the installer itself creates."""
 
 _DESCRIBE = shell(files(__package__).joinpath("describe.sh").read_text())
 _NEXT = "provd-next-part"
@@ -42,6 +43,8 @@ _USES = {
 
 @frozen(kw_only=True)
 class InstalledSystem:
+    """What a manually installed system reports about itself."""
+
     name: str
     machine_id: str
     release: tuple[int, int]
@@ -51,62 +54,72 @@ class InstalledSystem:
     memory_mib: int | None
     machine: Machine
     network: Settings
-    """Only its network cards, interfaces and name servers."""
+    """Its network files: only the NICs, interfaces and DNS servers."""
     storages: frozenset[str]
     uses: Sequence[str]
-    """What a new installation does not have."""
+    """The signs of use that a new installation does not have, as phrases."""
     is_revived: bool
-    """provd has begun to give it the saved configuration of a cluster."""
+    """Whether provd has begun to restore the backed-up configuration of a cluster on it."""
 
     @property
     def disks(self) -> tuple[Disk, ...]:
+        """The machine's disks, with those of the running system marked as system disks."""
         held = self.machine.contents
         return tuple(
-            evolve(one, system=RUNNING_SYSTEM in held.get(one.device, ()))
-            for one in self.machine.identity.disks
+            evolve(disk, system=RUNNING_SYSTEM in held.get(disk.device, ()))
+            for disk in self.machine.identity.disks
         )
 
     def why_used(self, *, continues_revival: bool) -> str:
-        """Empty: it is fresh."""
+        """Return a phrase that says why the system is not a new installation, or an empty text if it is one.
+
+        With `continues_revival`, a system on which provd has begun to restore a cluster counts as new.
+        """
         if not self.uses or (continues_revival and self.is_revived):
             return ""
         return f"it has {'; '.join(self.uses)}"
 
 
 async def read_system(run: Run) -> InstalledSystem:
-    """Raises `ClusterFailed`."""
+    """Run the description scripts on the system, and parse their output.
+
+    Raises `ClusterFailed` if the output is incomplete.
+    """
     done = await run(f" && echo {_NEXT} && ".join([_DESCRIBE, ssh_ports.COMMAND, describe_command()]))
     parts = done.stdout.split(f"{_NEXT}\n")
     if done.exit_status != 0 or len(parts) != 3:
         raise ClusterFailed(f"its description is not complete: {done.last_lines}")
-    said, machine = _by_key(parts[0]), parse_description(parts[2])
-    versions = dict(one.partition(" ")[::2] for one in said["package"])
+    values, machine = _by_key(parts[0]), parse_description(parts[2])
+    versions = dict(package.partition(" ")[::2] for package in values["package"])
     release = parse_releases([versions.get("pve-manager", "")])
-    if not (release and said["name"] and said["machine-id"] and said["host-key"] and machine.identity.links):
+    if not (
+        release and values["name"] and values["machine-id"] and values["host-key"] and machine.identity.links
+    ):
         raise ClusterFailed("it did not report its release, name, machine ID, SSH host keys or network cards")
     if machine.unread:  # A data disk that the installer has erased would seem intact.
         raise ClusterFailed(f"its disks are unknown: {machine.unread}")
-    added = {**said, "storage": sorted(set(said["storage"]) - OWN_STORAGES)}
-    cards = [f"{one.name} {one.mac}" for one in machine.identity.links]
-    texts = {MAIN: said["interfaces"], RESOLV: said["resolver"], "provd/cards": cards}
+    added = {**values, "storage": sorted(set(values["storage"]) - OWN_STORAGES)}
+    nics = [f"{link.name} {link.mac}" for link in machine.identity.links]
+    texts = {MAIN: values["interfaces"], RESOLV: values["resolver"], "provd/cards": nics}
     return InstalledSystem(
-        name=said["name"][0].partition(".")[0],
-        machine_id=said["machine-id"][0],
+        name=values["name"][0].partition(".")[0],
+        machine_id=values["machine-id"][0],
         release=release[0],
         versions=versions,
-        host_keys=tuple(said["host-key"]),
+        host_keys=tuple(values["host-key"]),
         ssh_ports=ssh_ports.parse_ports(parts[1]),
-        memory_mib=next((int(one) for one in said["memory"] if re.fullmatch("[0-9]{1,9}", one)), None),
+        memory_mib=next((int(mib) for mib in values["memory"] if re.fullmatch("[0-9]{1,9}", mib)), None),
         machine=machine,
         network=Settings({path: Entry.of("\n".join([*lines, ""])) for path, lines in texts.items()}),
-        storages=frozenset(said["storage"]),
+        storages=frozenset(values["storage"]),
         uses=[f"{what} ({one_line(listed(added[key]))})" for key, what in _USES.items() if added.get(key)],
-        is_revived=bool(said["revived"]),
+        is_revived=bool(values["revived"]),
     )
 
 
 def _by_key(output: str) -> Mapping[str, list[str]]:
-    found = defaultdict(list)
+    """Group lines of the form `KEY VALUE` by key. A missing key gives an empty list."""
+    values = defaultdict(list)
     for key, _, value in (line.partition(" ") for line in output.splitlines()):
-        found[key].append(value.strip())
-    return found
+        values[key].append(value.strip())
+    return values

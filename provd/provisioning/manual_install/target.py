@@ -1,4 +1,4 @@
-"""The system that a request names with `onto`."""
+"""Logs in to the manually installed system that a request names with `onto`, and reads it."""
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -44,44 +44,53 @@ class ManualLogin:
 
 @frozen(kw_only=True)
 class Target:
-    """That system, as provd has read it."""
+    """A manually installed system, as provd has read it."""
 
     fresh: InstalledSystem
+    """What the system has reported about itself."""
     system: ManualInstall
+    """The record of the system that the operation stores."""
     mac: Mac
-    """The network card that carries its address."""
+    """The MAC address of the NIC that carries its IP address."""
     known_as: str = ""
-    """The node or host whose system it is, according to its SSH host key."""
+    """The node or host whose system it is, according to its SSH host key. Empty if there is none."""
 
     @property
     def release(self) -> str:
+        """The system's Proxmox VE release as text, such as `9.1`."""
         return ".".join(map(str, self.fresh.release))
 
     @property
     def address(self) -> StaticAddress | None:
+        """The static address in the system's network configuration, or None if it has none."""
         return network.static_address(self.fresh.network)
 
     @property
     def disks(self) -> Sequence[Disk]:
-        """With their contents."""
+        """The machine's disks, each with its contents."""
         held = self.fresh.machine.contents
-        return [evolve(one, contents=tuple(held.get(one.device, ()))) for one in self.fresh.disks]
+        return [evolve(disk, contents=tuple(held.get(disk.device, ()))) for disk in self.fresh.disks]
 
     @property
     def other_disks(self) -> Sequence[Disk]:
-        """Those that its installer has not erased."""
-        return [one for one in self.disks if not one.system]
+        """The disks that do not hold the new system, so its installer has not erased them."""
+        return [disk for disk in self.disks if not disk.system]
 
 
 @frozen(eq=False)
 class ManualInstallReader:
+    """Reads a manually installed system through its Proxmox VE API, with the root password."""
+
     config: Config
     server_types: ServerTypes
     store: Store
 
     @asynccontextmanager
     async def open_shell(self, onto: ManualLogin, address: str) -> AsyncIterator[Run]:
-        """Raises `Invalid` for what the owner has entered, and `ClusterFailed`."""
+        """Log in to the system's API as root, and yield a function that runs shell commands there.
+
+        Raises `Invalid` for a wrong value that the owner has entered, and `ClusterFailed`.
+        """
         async with open_client(fingerprint=onto.fingerprint) as client:
             root = ApiClient.at(address, self.config.proxmox.api_port, client)
             await log_in(root, onto.password, None)
@@ -89,7 +98,11 @@ class ManualInstallReader:
             yield partial(read_as_root, root)
 
     async def read(self, onto: ManualLogin) -> Target:
-        """It changes nothing there. Raises `Invalid` and `Conflict`."""
+        """Log in to the system that `onto` names, and return its description.
+
+        It changes nothing there. Raises `Invalid` for a wrong address, fingerprint or password, and otherwise
+        `Conflict`.
+        """
         try:
             address = str(await resolve(onto.address, self.config.proxmox.api_port))
             async with self.open_shell(onto, address) as run:
@@ -103,30 +116,36 @@ class ManualInstallReader:
             advice = "Check the address, and wait until its web interface works."
             raise Conflict(f"provd cannot read the new system: {exc}.", advice=[advice]) from exc
 
-    def _target(self, fresh: InstalledSystem, address: str, fingerprint: str) -> Target:
-        identity, usual = fresh.machine.identity, self.config.ssh.port
+    def _target(self, installed: InstalledSystem, address: str, fingerprint: str) -> Target:
+        """Build the `Target` from the system's report, and choose its SSH port and management NIC."""
+        identity, usual = installed.machine.identity, self.config.ssh.port
         system = ManualInstall(
             address=address,
-            ssh_port=usual if usual in fresh.ssh_ports else next(iter(fresh.ssh_ports), 22),
+            ssh_port=usual if usual in installed.ssh_ports else next(iter(installed.ssh_ports), 22),
             fingerprint=fingerprint,
-            machine_id=fresh.machine_id,
-            host_keys=fresh.host_keys,
+            machine_id=installed.machine_id,
+            host_keys=installed.host_keys,
             machine=identity,
             hardware=Hardware(
                 identity="",
                 product=identity.product,
-                installer=fresh.release,
+                installer=installed.release,
                 links=identity.links,
-                disks=fresh.disks,
-                memory_mib=fresh.memory_mib,
+                disks=installed.disks,
+                memory_mib=installed.memory_mib,
             ),
-            layout=fresh.machine.layout or Layout(),
+            layout=installed.machine.layout or Layout(),
         )
-        cabled = {one.card for one in network.management_uplinks(fresh.network, system.ip)}
-        card = next((one for one in identity.links if one.name in cabled), identity.links[0])
-        return Target(fresh=fresh, system=system, mac=card.mac)
+        cabled = {uplink.card for uplink in network.management_uplinks(installed.network, system.ip)}
+        nic = next((link for link in identity.links if link.name in cabled), identity.links[0])
+        return Target(fresh=installed, system=system, mac=nic.mac)
 
     def for_host(self, target: Target, host: Host) -> Target:
+        """Return the target with the facts that depend on the host that it is to become.
+
+        These are whether it overrides the disk settings of the server type, whether it resumes a failed
+        attempt, and which known machine has its SSH host key.
+        """
         chosen = self.server_types.of(host)
         unfinished = self.store.read(lambda db: manual_installs.unfinished(db, host.id))
         system = evolve(
@@ -139,10 +158,14 @@ class ManualInstallReader:
 
 
 def _owners(system: ManualInstall, host: Host, db: Db) -> set[str]:
-    """An earlier attempt can have registered `host` with these keys, and with another name."""
+    """Return the names of the hosts and nodes that have one of the system's SSH host keys.
+
+    For a resumed attempt, `host` is left out: the earlier one can have registered it with these keys, and
+    with another name.
+    """
     own = hosts.get(db, host.id).hostname if system.is_resumed else ""
-    pinned = [(one.hostname, hosts.host_keys(db, one.id)) for one in hosts.everyone(db)]
-    pinned += [(one.name.lower(), one.ssh_host_keys) for one in nodes.everyone(db)]
+    pinned = [(other.hostname, hosts.host_keys(db, other.id)) for other in hosts.everyone(db)]
+    pinned += [(node.name.lower(), node.ssh_host_keys) for node in nodes.everyone(db)]
     return {
         name for name, keys in pinned for key in keys if " ".join(key.split()[:2]) in system.host_keys
     } - {own}

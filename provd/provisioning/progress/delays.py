@@ -1,4 +1,4 @@
-"""Whether a host takes longer than usual in its state, and the two most likely causes.
+"""Decides whether a host takes longer than usual in its state, and names the two most likely causes.
 
 A deadline ends an operation. Long before it, the operator wants to know whether to check the machine.
 """
@@ -18,13 +18,18 @@ from provd.store.cluster.departures import LockHolder
 
 MANY_TIMES_USUAL = 2.0
 SHORTEST = 60.0
-"""Seconds. Nothing is late before that."""
+"""The number of seconds in a state before which no host is late."""
 FIRST_START = 90.0
-"""Seconds. Without internet access, the first start of pveproxy looks for updates that long, and the
-first-boot script runs after it (pve-manager 9.2)."""
+"""Extra seconds for the first boot.
+
+Without internet access, the first start of pveproxy searches for updates that long, and the first-boot script
+runs after it (pve-manager 9.2).
+"""
 INTERRUPTED = 300.0
-"""Seconds after a restart during the installation. If only the installer's report was lost, the new system
-contacts provd sooner."""
+"""Seconds after a reboot during the installation until the host is late.
+
+If only the installer's report was lost, the new system contacts provd sooner.
+"""
 MOST_REASONS = 2
 
 
@@ -42,31 +47,36 @@ class Evidence:
     last: TimedContact | None
     downloading: bool
     hears_dhcp: bool
-    """provd answers DHCP. Otherwise it hears only of HTTP requests."""
+    """Whether provd answers DHCP. Otherwise it sees only HTTP requests."""
     own_images: bool
-    """provd serves kernel, initrd and ISO."""
+    """Whether provd serves the kernel, initrd and ISO itself."""
     left_alone: bool
-    """The host has the option `discovery: off`."""
+    """Whether the host has the option `discovery: off`."""
     public_url: str
     other_change: LockHolder | None
-    """Another operation that adds or removes a cluster member now."""
+    """Another operation that is adding or removing a node."""
     cluster_trouble: str
-    """What was wrong with the cluster at the last check; empty: nothing."""
+    """What was wrong with the cluster at the last check. Empty if nothing was."""
 
     @property
     def heard_since(self) -> TimedContact | None:
-        """The machine's last contact, if the host was in its state by then."""
+        """The machine's last contact if that came after the host entered its current state, else None."""
         return self.last if self.last is not None and self.last.at > self.since else None
 
     @property
     def restarted_at(self) -> datetime | None:
-        """When the machine booted again although its installer had not reported the end."""
+        """When the machine booted again although its installer had not reported the end.
+
+        None if it did not.
+        """
         heard = self.heard_since if self.state is State.INSTALLING else None
         return heard.at if heard is not None and heard.contact.hop in FIRST_HOPS else None
 
 
 @frozen
 class LikelyCause:
+    """A possible reason for a delay, as a message for the operator."""
+
     message: str
     at: datetime | None = None
     """When it was seen, or since when it is missing."""
@@ -74,15 +84,18 @@ class LikelyCause:
 
 @frozen(kw_only=True)
 class Delay:
+    """Whether a host is late, and the likely causes."""
+
     late: bool
     reasons: tuple[LikelyCause, ...] = ()
-    """The most likely first."""
+    """The likely causes, the most likely first."""
 
 
 ON_TIME = Delay(late=False)
 
 
 def judge(evidence: Evidence) -> Delay:
+    """Return whether the host is late in its current state, and if so, the two most likely causes."""
     if not _is_late(evidence):
         return ON_TIME
     reasons = islice(_reasons(evidence), MOST_REASONS)
@@ -90,6 +103,11 @@ def judge(evidence: Evidence) -> Delay:
 
 
 def _is_late(evidence: Evidence) -> bool:
+    """Whether the host is overdue in its state.
+
+    That is after twice its usual time, or without one, after half the time to its deadline. It is also late
+    if an expected boot request is missing, or some minutes after a reboot during the installation.
+    """
     # A download in progress is not late, however slow.
     if evidence.state not in MILESTONES or evidence.downloading:
         return False
@@ -97,12 +115,13 @@ def _is_late(evidence: Evidence) -> bool:
         return evidence.boot.missing.at > evidence.since
     if evidence.restarted_at and evidence.now - evidence.restarted_at > timedelta(seconds=INTERRUPTED):
         return True
-    patience = MANY_TIMES_USUAL * evidence.usual.state_seconds if evidence.usual else evidence.allowed / 2
-    seconds = max(SHORTEST, patience) + (FIRST_START if evidence.state is State.INSTALLED else 0)
+    limit = MANY_TIMES_USUAL * evidence.usual.state_seconds if evidence.usual else evidence.allowed / 2
+    seconds = max(SHORTEST, limit) + (FIRST_START if evidence.state is State.INSTALLED else 0)
     return evidence.now - evidence.since > timedelta(seconds=seconds)
 
 
 def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the possible causes of the delay, the most likely first, and then general advice."""
     if evidence.boot is not None and evidence.boot.missing is not None:
         missing = evidence.boot.missing
         yield LikelyCause(f"The machine {missing.message}.", evidence.boot.stations[missing.after].last)
@@ -111,6 +130,7 @@ def _reasons(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the likely reasons why the machine has not fetched its boot script."""
     heard, last = evidence.heard_since, evidence.last
     if heard is not None:
         yield LikelyCause(
@@ -147,6 +167,7 @@ def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _no_installer(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the likely reason why the installer has not requested its answer file, from the last download."""
     passed = evidence.boot.stations if evidence.boot is not None else {}
     if Hop.INITRD in passed:
         yield LikelyCause(
@@ -173,6 +194,7 @@ def _no_installer(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the likely reasons why the installer has its answer file, but has not reported its end."""
     heard = evidence.heard_since
     if evidence.restarted_at is not None:
         yield LikelyCause(
@@ -198,6 +220,7 @@ def _not_installed(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the likely reasons why the installed system has not reported its first boot."""
     heard = evidence.heard_since
     if heard is not None and heard.contact.hop in FIRST_HOPS:
         yield LikelyCause(
@@ -218,6 +241,7 @@ def _not_come_up(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _not_joining(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the likely reasons why the join has not begun: another operation, or a problem of the cluster."""
     if (lock := evidence.other_change) is not None:
         yield LikelyCause(
             f"Operation {lock.operation_id} of {lock.hostname} changes the cluster. This one "
@@ -228,6 +252,7 @@ def _not_joining(evidence: Evidence) -> Iterator[LikelyCause]:
 
 
 def _cluster(evidence: Evidence) -> Iterator[LikelyCause]:
+    """Yield the problem that the last check of the cluster found, if any, as a likely cause."""
     if evidence.cluster_trouble:
         yield LikelyCause(f"Cluster: {evidence.cluster_trouble}.")
 

@@ -1,6 +1,6 @@
-"""The last rebuild of a host, step by step, from the activity log.
+"""Reconstructs the last rebuild of a host, step by step, from the activity log.
 
-`boot_trail.py` knows only the current boot. A rebuild takes at least two, and its page must also work after a
+`BootTrail` knows only the current boot. A rebuild takes at least two, and its page must also work after a
 restart of provd.
 """
 
@@ -20,7 +20,7 @@ from provd.store.baremetal import manual_installs
 from provd.store.database import Db
 
 RECENT = 20
-"""Search the last rebuild among so many operations of the host."""
+"""How many of the host's latest operations are searched for its last rebuild."""
 
 
 class Goal(StrEnum):
@@ -33,7 +33,9 @@ class Goal(StrEnum):
 Stop = Hop | Goal
 
 WAY: tuple[Stop, ...] = (*Hop, *Goal)
+"""All steps of an installation, in order."""
 PLACE: Mapping[Stop, int] = {stop: place for place, stop in enumerate(WAY)}
+"""The index of each step in that order."""
 
 EVENTS: Mapping[str, Stop] = {
     **{f"boot.{hop}": hop for hop in Hop},
@@ -47,41 +49,52 @@ EVENTS: Mapping[str, Stop] = {
 """The events that mark a step."""
 
 TO_THE_INSTALLER = frozenset(WAY[: PLACE[Hop.ANSWER]])
-"""After the answer file the machine boots its local disk: these steps do not count then."""
+"""The steps before the answer file. After it the machine boots its local disk, so they do not count then."""
 
 
 @frozen(kw_only=True)
 class Attempt:
+    """How far the last rebuild of a host has got."""
+
     operation: Operation
     """The rebuild, or the rejoin that continued it."""
     passed: Mapping[Stop, BootStep]
 
     @property
     def reached(self) -> int:
-        """The index of the furthest step; -1: none yet."""
+        """The index of the furthest step that was passed, or -1 if there is none yet."""
         return max((PLACE[stop] for stop in self.passed), default=-1)
 
 
 def passed(lines: Iterable[Activity]) -> dict[Stop, BootStep]:
-    """`lines` are oldest first. A machine that restarts before it has its answer file starts again."""
-    found: dict[Stop, BootStep] = {}
+    """Return the installation steps that the log lines show, each with its times and its last message.
+
+    `lines` are oldest first. If the machine reboots before it has its answer file, the earlier steps are
+    dropped.
+    """
+    steps: dict[Stop, BootStep] = {}
     for line in lines:
         stop = EVENTS.get(line.event)
-        if stop is None or (stop in TO_THE_INSTALLER and Hop.ANSWER in found):
+        if stop is None or (stop in TO_THE_INSTALLER and Hop.ANSWER in steps):
             continue
-        if stop in TO_THE_INSTALLER and any(PLACE[one] > PLACE[stop] for one in found):
-            found = {}
-        before = found.get(stop, BootStep(message="", first=line.at, last=line.at, times=0))
-        found[stop] = evolve(before, message=line.message, last=line.at, times=before.times + 1)
-    return found
+        if stop in TO_THE_INSTALLER and any(PLACE[seen] > PLACE[stop] for seen in steps):
+            steps = {}
+        before = steps.get(stop, BootStep(message="", first=line.at, last=line.at, times=0))
+        steps[stop] = evolve(before, message=line.message, last=line.at, times=before.times + 1)
+    return steps
 
 
 def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
-    """None: the host was never rebuilt, or its owner has installed it last."""
-    builds = [one for one in operations.latest(db, RECENT, host_id=host_id) if one.kind in BUILDS]
-    first = next((one for one in builds if one.kind is not Kind.REJOIN), None)
+    """Return the host's last rebuild, including its retries, with the steps that it has passed.
+
+    None if the host was never rebuilt, or if its last installation was a manual one.
+    """
+    builds = [
+        operation for operation in operations.latest(db, RECENT, host_id=host_id) if operation.kind in BUILDS
+    ]
+    first = next((build for build in builds if build.kind is not Kind.REJOIN), None)
     if first is None or manual_installs.of(db, first.id) is not None:
         return None
-    own = [one for one in reversed(builds) if one.id >= first.id]
-    lines = [line for one in own for line in activity.milestones(db, one.id, EVENTS)]
+    own = [build for build in reversed(builds) if build.id >= first.id]
+    lines = [line for build in own for line in activity.milestones(db, build.id, EVENTS)]
     return Attempt(operation=own[-1], passed=passed(lines))

@@ -15,9 +15,9 @@ from provd.store.activity import StateChange
 from provd.store.database import Store
 
 REBUILDS = 200
-"""Read so many of the last rebuilds, of all hosts together."""
+"""How many of the latest rebuilds are read, of all hosts together."""
 SAMPLES = 20
-"""Per state, the newest: hardware and images change."""
+"""How many of the newest durations count for each state, because hardware and images change."""
 
 
 @frozen(kw_only=True)
@@ -37,17 +37,23 @@ Stays = Mapping[State, Sequence[float]]
 
 
 def stays(changes: Iterable[StateChange]) -> Stays:
-    """`changes` are sorted by operation and time. The last state of an operation has no end."""
-    found: defaultdict[State, list[float]] = defaultdict(list)
-    for _, states in groupby(changes, key=lambda one: one.operation_id):
+    """Return how many seconds hosts stayed in each state, from the state changes of past operations.
+
+    `changes` are sorted by operation and time. The last state of an operation has no end, and is left out.
+    """
+    durations: defaultdict[State, list[float]] = defaultdict(list)
+    for _, states in groupby(changes, key=lambda change: change.operation_id):
         steps = list(states)
         for step, following in pairwise(steps):
-            found[step.after].append((following.at - step.at).total_seconds())
-    return found
+            durations[step.after].append((following.at - step.at).total_seconds())
+    return durations
 
 
 def usual(stays: Stays, states: Sequence[State], state: State) -> Usual | None:
-    """None if no host has passed `state` yet, or if it is not on `states`."""
+    """Return the median durations of `state`, of the states before it, and of all `states` together.
+
+    None if no host has passed `state` yet, or if it is not among `states`.
+    """
     if state not in states or not stays.get(state):
         return None
     seconds = {stage: median(stays[stage][-SAMPLES:]) for stage in states if stays.get(stage)}
@@ -65,21 +71,25 @@ class UsualTimes:
     def __init__(self, store: Store) -> None:
         self._store = store
         self._read_at: tuple[int, int] | None = None
-        """The newest operation then, and how many were done."""
+        """The newest operation and the number of completed ones when the history was last read."""
         self._by_type: dict[str, Stays] = {}
         self._of_all: Stays = {}
         self._known: dict[tuple[str, Kind, State], Usual | None] = {}
 
     def usual(self, host: Host, operation: Operation | None) -> Usual | None:
-        """For the current state of `host`. None without an operation, or without earlier rebuilds."""
+        """Return the usual durations for the host's current state in this kind of operation.
+
+        None without an operation, or without earlier rebuilds.
+        """
         return self._usual(host.server_type, operation.kind, host.state) if operation is not None else None
 
     def rebuild_seconds(self, host: Host) -> float | None:
-        """For a whole rebuild. None without earlier ones."""
+        """Return how many seconds a rebuild of this host usually takes, or None without earlier ones."""
         known = self._usual(host.server_type, Kind.REBUILD, TRAITS[Kind.REBUILD].states[0])
         return known.total_seconds if known is not None else None
 
     def _usual(self, server_type: str, kind: Kind, state: State) -> Usual | None:
+        """Return the cached usual durations of a state for this server type, or else for all types."""
         self._refresh()
         key = (server_type, kind, state)
         if key not in self._known:
@@ -90,11 +100,14 @@ class UsualTimes:
         return self._known[key]
 
     def _refresh(self) -> None:
+        """Read the history of rebuilds again and clear the cache, if the operations have changed since."""
         done = self._store.read_cached(operations.done_among, REBUILDS)
         if done == self._read_at:
             return
         changes = self._store.read(lambda db: activity.state_changes(db, REBUILDS))
         self._read_at, self._of_all = done, stays(changes)
-        types = {one.server_type for one in changes}
-        self._by_type = {name: stays(one for one in changes if one.server_type == name) for name in types}
+        types = {change.server_type for change in changes}
+        self._by_type = {
+            name: stays(change for change in changes if change.server_type == name) for name in types
+        }
         self._known = {}

@@ -20,6 +20,10 @@ from provd.store.host_changes import Change
 def _start_removal(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
+    """Begin a removal: record that the node is to leave the cluster, and prepare the wipe if one is wanted.
+
+    Raises `Conflict` if the host is busy or protected.
+    """
     check_can_go(host, services[Protection])
     if options.member is not None:
         departures.put(change.db, operation.id, Departure.of(options.member, options))
@@ -31,6 +35,7 @@ def _start_removal(
 
 
 def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Delete the host from provd's database, and log that, after its removal has succeeded."""
     message = f"{host.hostname} ({host.mac}) was removed"
     change.note(NewActivity(event=Event.HOST_REMOVED, message=message, host_id=host.id))
     hosts.remove(change.db, host.id)

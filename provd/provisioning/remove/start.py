@@ -28,11 +28,11 @@ from provd.proxmox.credentials.passwords import ClusterPasswords
 from provd.proxmox.read.survey import read_cluster
 from provd.store.host_changes import Fleet
 
-LOOK_SECONDS = 5.0
+QUERY_SECONDS = 5.0
 
 
 class DecommissionStarter:
-    """Asks the gate whether the cluster can do without the host before the operation starts."""
+    """Starts the removal of a host, after checking that the cluster can do without it."""
 
     def __init__(
         self,
@@ -55,12 +55,15 @@ class DecommissionStarter:
         """Whether the cluster lists the host; if it does not answer in time, whether it did last time."""
         if self._connection.section.existing_node is None:
             return False
-        with trio.move_on_after(LOOK_SECONDS), suppress(ClusterFailed):
+        with trio.move_on_after(QUERY_SECONDS), suppress(ClusterFailed):
             return await self.find_node(host) is not None
-        return any(one.name.lower() == host.hostname.lower() for one in self._connection.remembered())
+        return any(node.name.lower() == host.hostname.lower() for node in self._connection.remembered())
 
     async def start(self, host_id: HostId, password: Secret | None, by: str, *, wipe: bool) -> Operation:
-        """`wipe`: erase all disks before the host is removed. Raises like `check`, and if it is busy."""
+        """Run the checks, and start the operation that removes the host from the cluster and from provd.
+
+        With `wipe`, it also erases all disks. Raises like `check`, and `Conflict` if the host is busy.
+        """
         options, _ = await self.check(self._fleet.host(host_id), password, wipe=wipe)
         operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
         if password is not None:
@@ -70,18 +73,21 @@ class DecommissionStarter:
     async def check(
         self, host: Host, password: Secret | None, *, wipe: bool
     ) -> tuple[OperationOptions, Survey | None]:
-        """Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host cannot leave."""
+        """Check that the host can be removed, and return the operation's options and the survey of the
+        cluster. Raises `ClusterFailed` if the cluster cannot be queried, and `Conflict` if the host cannot
+        leave.
+        """
         self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_node(host.id, password)
-        survey, member = facts.survey, facts.member
+        survey, node = facts.survey, facts.member
         if isinstance(survey, str):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, await self._preflight.recognize(host, survey, password), wipe=wipe)
-        options = OperationOptions(member=member, drain=self._drain)
+        options = OperationOptions(member=node, drain=self._drain)
         if wipe:
             disks = self._fleet.store.read(lambda db: known_disks(db, host.id))
-            options = WipeOptions(member=member, drain=self._drain, disks=disks)
-        if survey is None or member is None:
+            options = WipeOptions(member=node, drain=self._drain, disks=disks)
+        if survey is None or node is None:
             if wipe and (
                 kept := protected_volumes.erased(
                     protected_volumes.copies_on(host.hostname, survey, facts.away)
@@ -89,11 +95,11 @@ class DecommissionStarter:
             ):
                 raise Conflict(conditions.explained(kept))
             return options, survey
-        # The guests of an offline member stay on its disks, unless those are erased.
-        keeps_guests = wipe or member.online
-        if keeps_guests and survey.asked.partition(" ")[0] == member.name and facts.rest and facts.rest.nodes:
+        # The guests of an offline node stay on its disks, unless those are erased.
+        keeps_guests = wipe or node.online
+        if keeps_guests and survey.asked.partition(" ")[0] == node.name and facts.rest and facts.rest.nodes:
             raise Conflict(
-                f"only {member.name} itself responds, and a node cannot remove itself from its cluster"
+                f"only {node.name} itself responds, and a node cannot remove itself from its cluster"
             )
         stop_request = StopRequest(
             purpose=Purpose.REMOVAL,
@@ -104,23 +110,23 @@ class DecommissionStarter:
         checks = conditions.check(
             stop_request, await self._preflight.stop_facts_reader.add_to(facts, stop_request)
         )
-        if blockers := [one for one in checks if one.blocks]:
+        if blockers := [check for check in checks if check.blocks]:
             raise Conflict(" ".join(map(conditions.explained, blockers)))
         drain = self._drain or stop_request.guests is Guests.MOVE
         wanted = Safeguards(no_guests=keeps_guests)
         return evolve(options, drain=drain, guests=stop_request.guests, safeguards=wanted), survey
 
     async def find_node(self, host: Host, password: Secret | None = None) -> Node | None:
-        """The host's entry in the cluster, if there is one. Raises `ClusterFailed`."""
+        """Return the host's entry in the cluster, or None if it has none. Raises `ClusterFailed`."""
         if self._connection.section.existing_node is None:
             return None
-        asked = await self._connection.member(password, avoid={host.hostname})
-        cluster = await read_cluster(asked)
+        client = await self._connection.member(password, avoid={host.hostname})
+        cluster = await read_cluster(client)
         return cluster.node(host.hostname) if cluster is not None else None
 
 
 def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
-    """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
+    """Raise `Conflict` if the host's name and its MAC address may belong to two different machines."""
     other = other_node(host.hostname, lookup)
     if other is not None and (other.blocks if wipe else other.final):
         raise Conflict(f"{other.message} {other.advice}")

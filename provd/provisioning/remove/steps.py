@@ -1,4 +1,4 @@
-"""The step that only the removal of a host has."""
+"""The step that removes a host from the inventory service."""
 
 from provd.domain.activity import Event
 from provd.domain.errors import InventoryFailed
@@ -8,6 +8,10 @@ from provd.provisioning.hosts.inventory import InventoryRemoval
 
 
 async def _leave_inventory(context: Context) -> str:
+    """Remove the host from the inventory service, and log the result.
+
+    A failure leaves the step incomplete.
+    """
     try:
         result = await context.services[InventoryRemoval].remove(context.host)
     except InventoryFailed as exc:

@@ -1,4 +1,4 @@
-"""Adds to the record of a paused operation what it has done after that record was copied."""
+"""Updates the record of a paused operation with what it did after that record was backed up."""
 
 from contextlib import suppress
 from functools import partial
@@ -21,7 +21,11 @@ from provd.store.host_os import config_backup
 
 
 async def note_moved_guests(context: Context) -> None:
-    """Then they return, or the host names them. HA returns its own services."""
+    """Record the guests that the operation has moved off its node without its record showing it.
+
+    Then they are returned, or the host lists them as unfinished steps. Guests that HA manages are left out,
+    because HA returns them.
+    """
     departure, admin = context.departure, context.services.admin
     had = context.store.read(lambda db: baselines.of(db, context.operation.id)).guests
     if not had or departure is None or departure.guests is Guests.STAY or context.has_done(MOVE_GUESTS.name):
@@ -29,15 +33,16 @@ async def note_moved_guests(context: Context) -> None:
     # Without an answer, each of them may have moved.
     places: dict[int, str] = dict.fromkeys(had, "") if context.plans(MOVE_GUESTS.name) else {}
     with trio.move_on_after(SECONDS), suppress(ClusterFailed):
-        by_ha = {one.vmid for one in await admin.services(context.password) if not one.stays}
+        by_ha = {service.vmid for service in await admin.services(context.password) if not service.stays}
         places = {
-            one.vmid: one.node
-            for one in await admin.guests(context.password, avoid=context.avoided_node)
-            if one.vmid in had and one.vmid not in by_ha and one.node.lower() != context.node.lower()
+            guest.vmid: guest.node
+            for guest in await admin.guests(context.password, avoid=context.avoided_node)
+            if guest.vmid in had and guest.vmid not in by_ha and guest.node.lower() != context.node.lower()
         }
     may_restart = departure.guests is Guests.RESTART
 
     def write(change: Change) -> None:
+        """Record each moved guest for its return, unless it has such a record already."""
         for vmid, node in places.items():
             if unfinished_steps.home_of(change.db, vmid) is None:
                 unfinished_steps.put_guest(change.db, context.host_id, vmid, node, may_restart=may_restart)
@@ -47,7 +52,10 @@ async def note_moved_guests(context: Context) -> None:
 
 
 async def note_departure(context: Context) -> None:
-    """Before a rebuild is cancelled: if its node has left after all, the next one restores its settings."""
+    """Record that the node of a rebuild has left the cluster, if it has and the record does not show it.
+
+    This runs before the rebuild is cancelled, so that the next one restores the node's configuration.
+    """
     departure = context.departure
     if context.operation.kind is Kind.REBUILD and departure is not None and departure.stage is Stage.ASKED:
         with suppress(ClusterFailed):
@@ -58,6 +66,10 @@ async def note_departure(context: Context) -> None:
 
 
 def _mark_restore_unfinished(context: Context, runs_ceph: bool, change: Change) -> None:
+    """Mark the node as having left, and record restoring its files and starting Ceph as unfinished steps.
+
+    If the pinned configuration backup has no files, a copy of the latest one is pinned instead.
+    """
     db, host_id = change.db, context.host_id
     departures.set_stage(db, context.operation.id, Stage.LEFT)
     pinned, latest = config_backup.pinned(db, host_id), config_backup.latest(db, host_id)

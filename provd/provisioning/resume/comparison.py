@@ -24,16 +24,22 @@ from provd.store.host_os import config_backup
 from provd.system.ssh import AuthRefused
 
 SECONDS = 40.0
-"""Enough to give up one member that hangs, and to ask the next."""
+"""The time limit for reading the cluster: enough to give up on one node that hangs, and to query the next."""
 SAVED_FOR = timedelta(days=1)
-"""How long the files that a rebuild has saved stand for a system that still runs."""
+"""How long the configuration backup of a rebuild counts as current for a system that still runs."""
 
 _TAKE_THE_MACHINE = BUILDS | {Kind.DECOMMISSION, Kind.WIPE, Kind.INSPECTION, Kind.MOVE}
-"""The other kinds work through the cluster, and each of their steps looks at it first."""
+"""The kinds of operations that act on the machine itself.
+
+The others work through the cluster, and each of their steps checks it first.
+"""
 
 
 async def read_cluster(context: Context) -> Cluster:
-    """Raises `ClusterFailed`, also if the member that answers can have missed a change."""
+    """Read the cluster's current state, with the certificates of its nodes.
+
+    Raises `ClusterFailed`, also if the node that answers has no quorum and can have missed a change.
+    """
     with trio.move_on_after(SECONDS):
         cluster = await context.services.admin.cluster(
             context.password, avoid=context.avoided_node, certificates=True
@@ -45,7 +51,10 @@ async def read_cluster(context: Context) -> Cluster:
 
 
 async def require_current(context: Context) -> None:
-    """Raises `Conflict` if the operation would harm what its host is today, or if that is unknown."""
+    """Check that a paused operation still fits the cluster, before it resumes.
+
+    Raises `Conflict` if it would harm what its host is today, or if that is unknown.
+    """
     operation, read = context.operation, context.store.read
     if operation.kind not in _TAKE_THE_MACHINE or not context.services.access.exists:
         return
@@ -62,23 +71,28 @@ async def require_current(context: Context) -> None:
             remedy = f"Enter the root password with `provd operation password {operation.id}`, and resume it."
         raise Conflict(
             f"provd cannot check whether {context.node} has joined the cluster since: {exc}.",
-            advice=[remedy, f"Or run {_cancel(context)}, and start it again with new checks."],
+            advice=[remedy, f"Or run {_cancel_command(context)}, and start it again with new checks."],
         ) from exc
 
 
 async def _compare(context: Context, cluster: Cluster) -> None:
+    """Raise `Conflict` if the node has changed in a way that the operation's record does not show.
+
+    It may have joined or left the cluster, be online unexpectedly, have an outdated configuration backup or
+    new guests, or its machine may have become another node.
+    """
     operation, node, read = context.operation, context.node, context.store.read
     admin, entry = context.services.admin, cluster.node(node)
     baseline = read(lambda db: baselines.of(db, operation.id))
     is_reinstalled = entry is not None and await admin.is_reinstalled(entry, baseline)
-    found = drift(baseline, context.departure, entry, is_reinstalled=is_reinstalled)
-    if found is Drift.JOINED:
+    change = drift(baseline, context.departure, entry, is_reinstalled=is_reinstalled)
+    if change is Drift.JOINED:
         raise _has_joined(context)
-    if found is Drift.LEFT and operation.kind is not Kind.REPLACE:  # That also replaces a removed node.
+    if change is Drift.LEFT and operation.kind is not Kind.REPLACE:  # That also replaces a removed node.
         raise _start_again(context, f"{node} has left the cluster, which this {operation.noun} does not know")
     if entry is not None and entry.online:
         if operation.kind is Kind.REPLACE or context.departure is None:
-            raise Conflict(f"{node} is online in the cluster.", advice=[f"Run {_cancel(context)}."])
+            raise Conflict(f"{node} is online in the cluster.", advice=[f"Run {_cancel_command(context)}."])
         saved = read(lambda db: config_backup.taken_by(db, operation.id))
         if saved is not None and saved.has_archive and abs(now() - saved.taken_at) > SAVED_FOR:
             raise _start_again(
@@ -88,7 +102,9 @@ async def _compare(context: Context, cluster: Cluster) -> None:
     host = context.host
     other = read(lambda db: node_machines.of_host(db, host))
     if other is not None and other.certain and not other.member.former and not other.member.is_called(node):
-        raise Conflict(f"The machine of {node} is now {other.member}.", advice=[f"Run {_cancel(context)}."])
+        raise Conflict(
+            f"The machine of {node} is now {other.member}.", advice=[f"Run {_cancel_command(context)}."]
+        )
     try:
         await require_no_arrivals(admin, context)
     except CannotInstall as exc:
@@ -96,7 +112,11 @@ async def _compare(context: Context, cluster: Cluster) -> None:
 
 
 async def _require_not_joined(context: Context) -> None:
-    """The steps before the join overwrite files and restart. They erase nothing, so doubt stops none."""
+    """Raise `Conflict` if the node is online in the cluster while steps that would change it are still ahead.
+
+    The steps before the join overwrite files and reboot. They erase nothing, so an unreachable cluster does
+    not stop them.
+    """
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     ahead = {row.name for row in rows if not row.started}
     needs_key = REMOVE_KEY.name in ahead and context.snapshot is not None
@@ -107,7 +127,11 @@ async def _require_not_joined(context: Context) -> None:
 
 
 async def _refuses_temporary_key(context: Context) -> bool:
-    """Then the steps that restore its settings have run since, or can no longer run."""
+    """Whether the new system rejects the operation's temporary SSH key.
+
+    Then the steps that restore its configuration have run since, or can no longer run. False if the system
+    does not answer.
+    """
     with trio.move_on_after(HOST_SECONDS), suppress(SshFailed):
         try:
             async with context.ssh.open():
@@ -118,11 +142,12 @@ async def _refuses_temporary_key(context: Context) -> bool:
 
 
 def _has_joined(context: Context) -> Conflict:
+    """Build the error for a node that has joined the cluster since the operation began."""
     return Conflict(
         f"{context.node} has joined the cluster since this {context.operation.noun} began. "
         "provd leaves it alone.",
         advice=[
-            f"Run {_cancel(context)}.",
+            f"Run {_cancel_command(context)}.",
             "If the host is failed then, press “Mark as ready” on its page.",
             f"To accept its new SSH host key, run `provd cluster forget {context.node}`.",
         ],
@@ -130,8 +155,10 @@ def _has_joined(context: Context) -> Conflict:
 
 
 def _start_again(context: Context, why: str) -> Conflict:
-    return Conflict(f"{why}.", advice=[f"Run {_cancel(context)}, and start it again."])
+    """Build the error that gives `why`, and advises cancelling the operation and starting it again."""
+    return Conflict(f"{why}.", advice=[f"Run {_cancel_command(context)}, and start it again."])
 
 
-def _cancel(context: Context) -> str:
+def _cancel_command(context: Context) -> str:
+    """Return the command that cancels this operation, in backticks for a message."""
     return f"`provd operation cancel {context.operation.id}`"

@@ -29,7 +29,10 @@ Starts = dict[str, tuple[datetime, int | None]]
 def derive_rows(
     kinds: Mapping[Kind, Definition], db: Db, operation: Operation, situation_of: SituationOf
 ) -> list[StepRow]:
-    """A running operation repeats its current phase. One that has ended gets a row for each phase."""
+    """Reconstruct the step rows of an operation that recorded none, from its log and the host's state.
+
+    A running operation repeats its current phase. One that has ended gets a row for each phase.
+    """
     kind, options, starts = kinds[operation.kind], _options(db, operation), _starts(db, operation)
     if operation.active and operation.host_id is not None:
         host = hosts.get(db, operation.host_id)
@@ -59,18 +62,19 @@ def derive_rows(
     if operation.active:
         return rows
     profile = [
-        StepRow(name=one.title, title=one.title, phase=one.state, outcome=one.outcome, detail=one.detail)
-        for one in profile_steps.of(db, operation.id)
+        StepRow(name=step.title, title=step.title, phase=step.state, outcome=step.outcome, detail=step.detail)
+        for step in profile_steps.of(db, operation.id)
     ]
     return [
-        one
+        entry
         for row in rows
-        for one in (row, *profile)
-        if one.phase == row.phase and (one is row or row.started)
+        for entry in (row, *profile)
+        if entry.phase == row.phase and (entry is row or row.started)
     ]
 
 
 def _options(db: Db, operation: Operation) -> OperationOptions:
+    """Reconstruct the options of an old operation from its stored wipe and departure."""
     wipe, departure = wipes.find(db, operation.id), departures.of(db, operation.id)
     options = WipeOptions(disks=wipe.disks) if wipe is not None else OperationOptions()
     if departure is None:
@@ -81,29 +85,32 @@ def _options(db: Db, operation: Operation) -> OperationOptions:
         drain=departure.drain,
         guests=departure.guests,
         safeguards=Safeguards(
-            ceph=any(one.title == "stop Ceph" for one in profile_steps.of(db, operation.id))
+            ceph=any(step.title == "stop Ceph" for step in profile_steps.of(db, operation.id))
         ),
     )
 
 
 def _starts(db: Db, operation: Operation) -> Starts:
-    """When each phase started, and the line of the log that says so."""
-    found: Starts = {}
+    """Return when each phase of the operation started, with the ID of the log line that says so, if any."""
+    starts: Starts = {}
     if (departure := departures.of(db, operation.id)) is not None:
-        found[STAGES[departure.stage]] = (operation.started_at, None)
+        starts[STAGES[departure.stage]] = (operation.started_at, None)
     for line in activity.state_change_rows(db, operation.id):
         if line.event in PHASES:
-            found[PHASES[line.event]] = (line.at, line.id)
+            starts[PHASES[line.event]] = (line.at, line.id)
         elif line.after is not None and line.after not in (line.before, State.READY):
-            found[line.after] = (line.at, line.id)
+            starts[line.after] = (line.at, line.id)
     if (wipe := wipes.find(db, operation.id)) is not None:
         times = {"live": wipe.offered_at, "erase": wipe.ordered_at}
-        found |= {phase: (at, None) for phase, at in times.items() if at is not None}
-    return found
+        starts |= {phase: (at, None) for phase, at in times.items() if at is not None}
+    return starts
 
 
 def _last_done(rebuild: Definition, db: Db, operation: Operation) -> str:
-    """A step within the current phase up to which nothing may run again, or everything must be undone."""
+    """Return the name of the last step that an active old operation is taken to have done, or an empty text.
+
+    Up to that step in the current phase, nothing may run again, or everything must be undone.
+    """
     if not operation.active:
         return ""
     if operation.ending is Outcome.DONE:

@@ -1,8 +1,8 @@
 """Erases disks with the live system, for a machine that is sold, returned or used for something else.
 
 Nothing is written before provd has compared machine and disks with what the operator confirmed: see
-`wipe_reports.py`. The order to erase is given once, to one start of the live system. If the machine restarts
-later, it boots its local disk, and the operation fails.
+`callbacks/wipe_reports.py`. The order to erase is given once, to one boot of the live system. If the machine
+reboots later, it boots its local disk, and the operation fails.
 """
 
 from datetime import timedelta
@@ -34,12 +34,12 @@ DECIDE_WITHIN = timedelta(hours=20)
 SILENT_FOR = timedelta(minutes=30)
 """How long a machine that erases its disks may send nothing: somebody may replace a switch."""
 RESTARTED_FOR = timedelta(minutes=3)
-"""How long it may send nothing after it has booted from the network again."""
+"""How long it may send nothing after another PXE boot."""
 
 
 @frozen(kw_only=True, eq=False)
 class DiskWipe:
-    """The actions of the steps in `steps/erase.py`."""
+    """The actions of the wipe's steps in `steps.py`."""
 
     fleet: Fleet
     network_start: NetworkStart
@@ -47,6 +47,10 @@ class DiskWipe:
     installer_access: InstallerAccess
 
     def prepare(self, change: Change, host: Host, operation: Operation, options: WipeOptions) -> None:
+        """Store the live system's image and the selected disks for a new wipe, and forget any pending rejoin.
+
+        Raises `Conflict` if there is no image for the live system.
+        """
         image = self.installer_access.find_live_image(change.db)
         if image is None:
             raise Conflict(f"no machine can boot the live system: {self.installer_access.live_problem}")
@@ -55,20 +59,24 @@ class DiskWipe:
         rejoins.forget(change.db, host.id)
 
     def on_resume(self, change: Change, host: Host) -> None:
+        """Renew the deadline for booting the live system, if it was offered and no erasure is ordered."""
         operation = operations.active_on(change.db, host.id)
         wipe = wipes.find(change.db, operation.id) if operation is not None else None
         if operation is not None and wipe is not None and wipe.offered_at and not wipe.ordered_at:
             self.offer(change, host, operation)
 
     def offer(self, change: Change, host: Host, operation: Operation) -> None:
-        """Let the machine boot the live system."""
+        """Let the machine boot the live system, from now until the deadline."""
         until = self.deadlines.installer_end(host, operation, change.at)
         wipes.update(
             change.db, operation.id, lambda wipe: evolve(wipe, offered_at=change.at, offered_until=until)
         )
 
     async def boot(self, context: OperationContext) -> None:
-        """Wait until the machine has reported its disks."""
+        """PXE-boot the machine into the live system, and wait until it has reported its disks.
+
+        Raises `DeadlinePassed` if it does not in time.
+        """
         host = context.host
         if self._wipe(context).offered_at is None:
             await self.fleet.change(lambda change: self.offer(change, host, context.operation))
@@ -89,7 +97,10 @@ class DiskWipe:
         )
 
     async def decide(self, context: OperationContext) -> None:
-        """Wait until the machine was told to erase its disks, which can need a decision of the operator."""
+        """Wait until the machine was told to erase its disks, which can need a decision of the operator.
+
+        Raises `DeadlinePassed` after `DECIDE_WITHIN`.
+        """
         with trio.move_on_after(DECIDE_WITHIN.total_seconds()):
             await self.fleet.found(context.host.id, lambda db: wipes.get(db, context.operation.id).ordered_at)
             return
@@ -97,7 +108,11 @@ class DiskWipe:
         raise DeadlinePassed(f"Nobody selected the disks within {within}. No disk was changed.")
 
     async def erase(self, context: OperationContext) -> None:
-        """Raises `WipeFailed` if a disk was not erased."""
+        """Wait until the machine has finished erasing its disks.
+
+        Raises `WipeFailed` if a disk was not erased, or if the machine reboots or stops reporting. If no disk
+        was kept, provd forgets which node the machine was.
+        """
         began = now()
         while True:
             changed = self.fleet.change_signal.next()
@@ -107,8 +122,8 @@ class DiskWipe:
             silent_since = max(began, wipe.heard_at or began)
             last = self.network_start.trail.last_of(context.host.mac)
             restarted = last is not None and last.at >= (wipe.heard_at or began)
-            left = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
-            if left <= timedelta():
+            remaining = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
+            if remaining <= timedelta():
                 raise WipeFailed(
                     "The machine was restarted before all disks were erased."
                     if restarted
@@ -116,7 +131,7 @@ class DiskWipe:
                     evidence=list(unfinished(wipe)),
                     advice=["Erase the disks again. What was overwritten so far is lost."],
                 )
-            with trio.move_on_after(left.total_seconds()):
+            with trio.move_on_after(remaining.total_seconds()):
                 await changed.wait()
         if failed := wipe.in_state(DiskState.FAILED, DiskState.MISSING):
             count = len(failed) + len(wipe.in_state(DiskState.ERASED))
@@ -130,11 +145,12 @@ class DiskWipe:
             await self.fleet.change(lambda change: node_machines.after_erasing(change.db, host))
 
     def _wipe(self, context: OperationContext) -> Wipe:
+        """Read the operation's wipe record from the database."""
         return self.fleet.store.read(lambda db: wipes.get(db, context.operation.id))
 
 
 def check_can_go(host: Host, protection: Protection) -> None:
-    """Raises `Conflict` if the host is busy or protected."""
+    """Raise `Conflict` if the host is busy or protected, so it must not be inspected, wiped or removed."""
     if host.state not in SETTLED:
         raise Conflict(
             f"{host.hostname} is busy ({host.state}). Wait until its operation ends, or cancel it first"
@@ -144,20 +160,20 @@ def check_can_go(host: Host, protection: Protection) -> None:
 
 
 def known_disks(db: Db, host_id: HostId) -> tuple[WipedDisk, ...]:
-    """The disks in the last hardware report, all to be erased."""
+    """Return the disks in the host's last hardware report, all marked to be erased."""
     reported = hardware.get(db, host_id)
     known = reported.hardware.disks if reported is not None else None
     return tuple(without_shared_names([WipedDisk.known(disk, DiskState.WAITING) for disk in known or ()]))
 
 
 def unfinished(wipe: Wipe) -> list[str]:
-    """One sentence for each disk that was to be erased, but was not."""
-    told = {
+    """Return one sentence for each disk that was to be erased, but was not."""
+    phrases = {
         DiskState.MISSING: "was not found in the machine, and still has its data",
         DiskState.WAITING: "was not erased",
     }
     return [
-        f"{disk.described} {told.get(disk.state, f'was erased to {disk.percent}%')}"
+        f"{disk.described} {phrases.get(disk.state, f'was erased to {disk.percent}%')}"
         + (f": {disk.detail}" if disk.detail else "")
         for disk in wipe.disks
         if disk.state not in (DiskState.ERASED, DiskState.KEPT, DiskState.UNDECIDED)

@@ -15,6 +15,10 @@ from provd.store.host_changes import Change
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: WipeOptions
 ) -> None:
+    """Begin a wipe: store the selected disks, and let the machine boot the live system.
+
+    Raises `Conflict` if the host is busy or protected.
+    """
     check_can_go(host, services[Protection])
     services[DiskWipe].prepare(change, host, operation, options)
     services[DiskWipe].offer(change, host, operation)
@@ -23,6 +27,7 @@ def _start(
 
 
 def _resume(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Renew the deadline for booting the live system when a paused wipe resumes."""
     services[DiskWipe].on_resume(change, host)
 
 

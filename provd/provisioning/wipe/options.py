@@ -9,4 +9,4 @@ from provd.domain.operations import OperationOptions
 @frozen(kw_only=True)
 class WipeOptions(OperationOptions):
     disks: tuple[WipedDisk, ...]
-    """The known disks that it erases or keeps."""
+    """The known disks, each marked to be erased or kept."""

@@ -43,6 +43,8 @@ class WipeRequest:
 
 @frozen(kw_only=True, eq=False)
 class WipeStarter:
+    """Checks and starts wipes, and takes the operator's selection of disks."""
+
     fleet: Fleet
     protection: Protection
     preflight: Preflight
@@ -52,7 +54,10 @@ class WipeStarter:
     async def check(
         self, host_id: HostId, password: Secret | None = None
     ) -> tuple[PreflightReport, tuple[WipedDisk, ...]]:
-        """The checks, and the disks that the machine is known to have. Changes nothing."""
+        """Return the preflight report for a wipe, and the disks that the machine is known to have.
+
+        It changes nothing.
+        """
         host = self.fleet.host(host_id)
         lookup = await self.preflight.look_up(host, password)
         cluster = _check_cluster(host, lookup)
@@ -67,7 +72,10 @@ class WipeStarter:
         ), disks
 
     async def start(self, host_id: HostId, request: WipeRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, and `Invalid` for a wrong request."""
+        """Run the checks, and start the operation that erases the requested disks of the host.
+
+        Raises `BlockedByChecks`, and `Invalid` for a wrong request.
+        """
         host = self.fleet.host(host_id)
         _check_name(host.hostname, request.hostname)
         report, disks = await self.check(host_id, request.cluster_password)
@@ -78,9 +86,13 @@ class WipeStarter:
     async def select_disks(
         self, operation_id: OperationId, hostname: str, disks: Collection[str], by: str
     ) -> None:
-        """Erase the disks with these keys, and keep the others. Raises `Conflict` if provd did not ask."""
+        """Tell a waiting wipe to erase the disks with these keys, and to keep the others.
+
+        `hostname` is the operator's confirmation. Raises `Conflict` if provd did not ask.
+        """
 
         def decide(change: Change) -> None:
+            """Store and log the operator's selection of disks."""
             operation, wipe = operations.get(change.db, operation_id), wipes.find(change.db, operation_id)
             if not operation.active or wipe is None or wipe.machine is None:
                 raise Conflict(f"operation {operation_id} does not wait for a selection of disks")
@@ -99,6 +111,7 @@ class WipeStarter:
         await self.fleet.change(decide)
 
     def _check_free(self, host: Host) -> Check:
+        """Return a check that blocks the wipe if the host is busy or protected."""
         if busy := self.fleet.store.read(lambda db: operations.busy(db, host)):
             return impossible("host", f"{busy}.")
         if reason := self.protection.reason(host):
@@ -107,6 +120,7 @@ class WipeStarter:
         return ok("protection", f"{host.hostname} is not protected, and provd does not run on it.")
 
     def _check_live_system(self) -> Check:
+        """Return a check that blocks the wipe if there is no image for the live system."""
         if self.fleet.store.read(self.installer_access.find_live_image) is None:
             return impossible(
                 "live system",
@@ -117,6 +131,7 @@ class WipeStarter:
 
 
 def _check_cluster(host: Host, lookup: Lookup) -> Check:
+    """Return a check that blocks the wipe if the host is or may be a node of the cluster."""
     survey, other = lookup.survey, other_node(host.hostname, lookup)
     if lookup.is_only_node(host.hostname):
         return impossible(
@@ -142,11 +157,13 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
 
 
 def _check_name(hostname: str, typed: str) -> None:
+    """Raise `Invalid` unless the name that the operator typed as confirmation is the host's name."""
     if typed != hostname:
         raise Invalid(f"must be the name of the host, {hostname}", "hostname")
 
 
 def _check_disks(disks: tuple[WipedDisk, ...]) -> Check:
+    """Return a check that warns if provd knows no disks of the machine yet."""
     if not disks:
         return warning(
             "disks",

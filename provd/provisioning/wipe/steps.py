@@ -1,4 +1,4 @@
-"""Erases disks with the live system."""
+"""The steps of a wipe, which erases disks with the live system."""
 
 from collections.abc import Iterator
 
@@ -11,7 +11,10 @@ from provd.store.baremetal import wipes
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    """The order to erase can go out as soon as the live system runs."""
+    """Yield the warnings for cancelling a wipe: what is erased already, and that the machine powers off.
+
+    There are none before the order to erase, which can go out as soon as the live system runs.
+    """
     wipe = context.store.read(lambda db: wipes.get(db, context.operation.id))
     if wipe.ordered_at is not None:
         yield from erased_data(wipe)
@@ -23,7 +26,7 @@ BOOT_LIVE = Step(
     title="Boot the live system",
     do=lambda context: context.services[DiskWipe].boot(context),
     is_irreversible=True,
-    when=lambda it: isinstance(it.options, WipeOptions),
+    when=lambda situation: isinstance(situation.options, WipeOptions),
     on_cancel=_on_cancel,
 )
 CONFIRM_DISKS = Step(

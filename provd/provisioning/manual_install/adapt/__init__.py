@@ -1,1 +1,5 @@
-"""Gives a system that the owner has installed what provd's own installation would have."""
+"""Gives a manually installed system the address, NIC names, host name, clock and SSH keys of the node.
+
+The steps that call these functions are in `manual_install/adapt_steps.py`. Restoring a configuration backup
+is in `host_os/restore`.
+"""

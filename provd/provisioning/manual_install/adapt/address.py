@@ -1,4 +1,4 @@
-"""Moves a system to the node's address. It goes back by itself unless provd logs in there."""
+"""Moves a system to the node's address. The system reverts by itself unless provd logs in there."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -19,17 +19,21 @@ from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed, connect
 
 COMMAND_SECONDS = 60.0
-"""The reply is lost if the address goes first."""
+"""The time limit for a command, because its reply is lost if the address changes first."""
 
 
 async def set_address(
     anywhere: Run, there: Run, wanted: StaticAddress, *, seconds: int = TRIAL_SECONDS
 ) -> None:
-    """`there` runs commands at the new address, and `anywhere` also at the former. Raises `ProfileFailed`."""
+    """Change the system's static address and gateway to `wanted`, and verify that by logging in there.
+
+    Without that login, the system reverts after `seconds`. `there` runs commands at the new address, and
+    `anywhere` also at the former. Raises `ProfileFailed`.
+    """
     new = Settings(await transfer.fetch(anywhere, [interfaces.MAIN]))
     target = Entry.of(f"iface vmbr0 inet static\naddress {wanted.cidr}\ngateway {wanted.gateway}\n")
     moved = network.with_new_address(new, Settings({interfaces.MAIN: target}))
-    holders = [one.name for one in network.stanzas(moved) if wanted.cidr in one.addresses]
+    holders = [stanza.name for stanza in network.stanzas(moved) if wanted.cidr in stanza.addresses]
     if not holders:
         raise ProfileFailed(f"no interface in /{interfaces.MAIN} has a static address and a gateway")
     # The login proves the address, so another complaint of ifreload is no reason to go back.
@@ -39,14 +43,21 @@ async def set_address(
 
 
 def run_at(ssh: HostSsh, *addresses: IPAddress) -> Run:
-    """Runs each command at the first of these addresses that answers. The caller sets the deadline."""
-    return partial(_run, [evolve(ssh, address=one) for one in dict.fromkeys(addresses)])
+    """Return a function that runs each command over SSH at the first of these addresses that answers.
+
+    It keeps retrying, so the caller sets the deadline.
+    """
+    return partial(_run, [evolve(ssh, address=address) for address in dict.fromkeys(addresses)])
 
 
-async def _run(places: Sequence[HostSsh], command: str, stdin: bytes = b"") -> Completed:
+async def _run(targets: Sequence[HostSsh], command: str, stdin: bytes = b"") -> Completed:
+    """Run the command over the first of these SSH targets that answers, and retry until one does.
+
+    Raises `ProfileFailed` for a wrong host key, and `AuthRefused`.
+    """
     pauses = Pauses(RECONNECT_SECONDS)
     while True:
-        for ssh in places:
+        for ssh in targets:
             try:
                 with trio.move_on_after(ATTEMPT_SECONDS) as attempt:
                     async with connect(

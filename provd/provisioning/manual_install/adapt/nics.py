@@ -1,4 +1,4 @@
-"""Replaces the names that the installer has pinned: its nic0 need not be the node's nic0."""
+"""Replaces the NIC names that the installer has pinned: its nic0 need not be the node's nic0."""
 
 import re
 from collections.abc import Collection, Mapping, Sequence
@@ -26,38 +26,42 @@ update-initramfs -u -k all >&2 && rm "$r/run/provd-initramfs-wanted"
 
 
 def other_names(
-    cards: Sequence[PhysicalNic], old: Mapping[str, str], used: Collection[str]
+    nics: Sequence[PhysicalNic], old: Mapping[str, str], used: Collection[str]
 ) -> Mapping[str, str]:
-    """The names of the cards that get no `old` one, by MAC address.
+    """Choose a name for each NIC that gets no `old` one, and return the names by MAC address.
 
-    A card keeps its name, unless an old card has that, or the profile has `used` the one from its hardware.
+    A NIC keeps its name, unless an old NIC has that, or the profile has `used` the one from its hardware. The
+    last resort is the first free `nicN`.
     """
     names: dict[str, str] = {}
-    others = [one for one in cards if str(one.mac) not in old]
-    for card in others:
-        taken = {"", *old.values(), *names.values(), *(one.name for one in others if one is not card)}
-        own = sorted((card.name, card.new_name), key=lambda name: name not in used)
+    others = [nic for nic in nics if str(nic.mac) not in old]
+    for nic in others:
+        taken = {"", *old.values(), *names.values(), *(other.name for other in others if other is not nic)}
+        own = sorted((nic.name, nic.new_name), key=lambda name: name not in used)
         spare = (f"nic{number}" for number in count())
-        names[str(card.mac)] = next(name for name in chain(own, spare) if name not in taken)
+        names[str(nic.mac)] = next(name for name in chain(own, spare) if name not in taken)
     return names
 
 
 async def name_cards(run: Run, plan: Plan) -> str:
-    """Returns what it changed. Raises `ProfileFailed`."""
+    """Rename the system's NICs to the names in the restore plan, and rebuild the initrd if needed.
+
+    Returns a text that lists the renames. Raises `ProfileFailed`.
+    """
     await actions.await_rename(run)
     new = await read_settings(run, Detail.FILES)
     present = network.cards(new)
-    pins = {path: found[1] for path in new.files if (found := _PIN.fullmatch(path))}
-    cards = [one for one in await read_nics(run) if str(one.mac) in present]
-    others = other_names(cards, plan.card_names, plan.profile_names)
+    pins = {path: pin[1] for path in new.files if (pin := _PIN.fullmatch(path))}
+    nics = [nic for nic in await read_nics(run) if str(nic.mac) in present]
+    others = other_names(nics, plan.card_names, plan.profile_names)
     wanted = {**others, **plan.card_names}
     changed = network.renames(wanted, new)
     if changed:
-        # udev takes the first file that matches a card, and ignores an empty one.
+        # udev takes the first file that matches a NIC, and ignores an empty one.
         stale = {path: Entry.of("") for path, name in pins.items() if name in changed}
-        rest = Settings({path: one for path, one in new.entries.items() if path not in stale})
+        rest = Settings({path: entry for path, entry in new.entries.items() if path not in stale})
         missing = plan.missing_files(rest)
-        old = {path: one for path, one in missing.items() if paths.topic_of(path) is Topic.CARDS}
+        old = {path: entry for path, entry in missing.items() if paths.topic_of(path) is Topic.CARDS}
         moved = network.link_files({mac: name for mac, name in others.items() if name != present[mac]}, {})
         await actions.rename_nics(run, new, wanted, {**stale, **moved, **old})
     await run_script(run, _FINISH)

@@ -1,4 +1,4 @@
-"""The name, clock and SSH keys. Each function can run again, and raises `ProfileFailed`."""
+"""Sets a system's name, clock and SSH keys. Each function can run again, and raises `ProfileFailed`."""
 
 from collections.abc import Awaitable, Callable, Sequence
 from importlib.resources import files
@@ -35,27 +35,31 @@ sed -i -e "\\|$1|b" -e '/ provd-operation$/d' "$r/root/.ssh/authorized_keys2"
 """
 
 Clock = Callable[[], Awaitable[int]]
-"""Returns the seconds since 1970."""
+"""A function that returns the time in seconds since 1970."""
 
 
 async def set_name(run: Run, plan: InstallPlan, address: IPAddress) -> str:
-    """Also sets the time zone and the name server."""
+    """Set the system's host name, domain, time zone and DNS server, and return the script's output."""
     server = str(plan.address.dns) if plan.address is not None else ""
     return await run_script(run, _NAME, plan.hostname, plan.domain, str(address), plan.timezone, server)
 
 
 async def add_keys(run: Run, keys: Sequence[str]) -> None:
+    """Append the keys that are missing to root's `authorized_keys`."""
     if keys:
         await run_script(run, _ADD_KEYS, *keys)
 
 
 async def drop_earlier_keys(run: Run, own: str) -> None:
-    """An attempt that has failed has left its temporary key. `own` is the body of the present one."""
+    """Remove the temporary SSH keys that failed attempts have left.
+
+    `own` is the body of the key that stays.
+    """
     await run_script(run, _DROP_KEYS, own)
 
 
 def parse_time(output: str) -> int:
-    """Reads the output of `TIME`."""
+    """Parse the output of `TIME` as seconds since 1970. Raises `ProfileFailed` if it is not a number."""
     try:
         return int(output)
     except ValueError as exc:
@@ -63,21 +67,29 @@ def parse_time(output: str) -> int:
 
 
 async def set_clock(run: Run, reference: Clock, *, may_go_back: bool) -> str:
-    """Returns what it changed. A system that has reached a time server knows best."""
-    ahead = await _ahead(run, reference)
+    """Set the system's clock to `reference`, and return how wrong it was, or an empty text if it is
+    unchanged.
+
+    A system that has reached a time server is left alone. Raises `ProfileFailed` if the clock is ahead and
+    may not go back, or if it is still wrong afterwards.
+    """
+    ahead = await _seconds_ahead(run, reference)
     if not ahead or await run_script(run, _IS_SYNCHRONIZED) == "yes":
         return ""
     error = f"{duration(abs(ahead))} {'ahead' if ahead > 0 else 'behind'}"
     if ahead > 0 and not may_go_back:
         raise ProfileFailed(f"it is {error} of provd's, and provd cannot tell which one is right")
     await run_script(run, _SET_CLOCK, str(await reference()))
-    if await _ahead(run, reference):
+    if await _seconds_ahead(run, reference):
         raise ProfileFailed(f"it was {error}, and is still wrong")
     return f"its clock was {error}"
 
 
-async def _ahead(run: Run, reference: Clock) -> int:
-    """The reference is read before and after, so a slow answer does not count as a wrong clock."""
+async def _seconds_ahead(run: Run, reference: Clock) -> int:
+    """Return how many seconds the system's clock is ahead of `reference`: negative if behind, 0 if tolerable.
+
+    The reference is read before and after, so a slow answer does not count as a wrong clock.
+    """
     before, own, after = await reference(), parse_time(await run_script(run, TIME)), await reference()
     ahead = own - min(max(own, before), after)
     return ahead if abs(ahead) > TOLERATED_SECONDS else 0

@@ -1,4 +1,7 @@
-"""Makes a fresh system reachable behind a tagged port or LACP. By default, it bridges one plain card."""
+"""Tells the owner how to make a new system reachable on a tagged VLAN or an LACP bond.
+
+By default, the installer bridges one untagged NIC.
+"""
 
 import re
 
@@ -6,6 +9,7 @@ FILE = "/etc/network/interfaces"
 
 
 def network_advice(tag: str, *, lacp: bool) -> str:
+    """Return the advice on setting up the VLAN tag or LACP bond by hand. Empty if neither is needed."""
     needs = [f"the tagged VLAN {tag}"] * bool(tag) + ["LACP"] * lacp
     if not needs:
         return ""
@@ -21,10 +25,13 @@ def network_advice(tag: str, *, lacp: bool) -> str:
 
 
 def console_commands(tag: str, *, lacp: bool) -> list[str]:
-    """They work with any name of the card. `CARD.TAG` would be too long for a name like enx001122334455.
+    """Return the shell commands that put a new system's bridge on the VLAN `tag`, an LACP bond, or both.
 
+    The list is empty if neither is needed, or if `tag` is not a number: it is from a backed-up file, and root
+    types the result.
+
+    The commands work with any name of the NIC. `NIC.TAG` would be too long for a name like enx001122334455.
     The restored files can have `vlanTAG` on another device, and ifreload refuses to move a VLAN.
-    `tag` is from a saved file, and root types the result. So only a number gets into it.
     """
     if not (tag or lacp) or not re.fullmatch("[0-9]{0,4}", tag):
         return []

@@ -23,33 +23,39 @@ class SparedDisk(TypedDict):
 
 
 def spared(disks: Sequence[Disk]) -> list[SparedDisk]:
-    """All of them: a disk that a guest uses without a file system can look blank."""
+    """Return the sheet's rows for the disks that the owner must not select, with old system disks last.
+
+    All disks are listed: one that a guest uses without a file system can look blank.
+    """
     return [
         SparedDisk(
-            model=one.model or "unknown",
-            size=_size(one.size),
-            serial=one.serial_number or "unknown",
-            system=one.system,
-            holds=_holds(one),
+            model=disk.model or "unknown",
+            size=_size(disk.size),
+            serial=disk.serial_number or "unknown",
+            system=disk.system,
+            holds=_holds(disk),
         )
-        for one in sorted(disks, key=lambda one: one.system)
+        for disk in sorted(disks, key=lambda disk: disk.system)
     ]
 
 
 def _size(count: int) -> str:
+    """Format a number of bytes in GiB or TiB, as the installer does. 0 gives `unknown`."""
     if not count:
         return "unknown"
     return f"{count / TIB:.2f} TiB" if count >= TIB else f"{count / GIB:.2f} GiB"
 
 
 def _holds(disk: Disk) -> str:
-    data = in_words(one for one in disk.contents or () if one != RUNNING_SYSTEM)
+    """Describe in words what the disk holds: the old system, other data, or unknown contents."""
+    data = in_words(content for content in disk.contents or () if content != RUNNING_SYSTEM)
     if disk.system:
         return ", ".join(filter(None, ["the old system", data]))
     return data or "unknown contents"
 
 
 def disk_advice(disks: Sequence[Disk], *, had_system: bool) -> Iterator[str]:
+    """Yield the sheet's advice on how to select the right disk in the installer and spare the others."""
     if disks:
         yield (
             "Select only the new disk. The list lacks disks that were added later, and those behind a "

@@ -1,4 +1,4 @@
-"""Leads from a refused network boot to the installer sheet."""
+"""Suggests a manual installation from a USB stick when a check blocks the installation by PXE boot."""
 
 from attrs import evolve
 
@@ -8,14 +8,19 @@ from provd.domain.provisioning.products import Product
 from provd.provisioning.preflight.facts import Facts
 
 _NEEDED = {"image", "network boot", "root password", "memory", "download", "processor", "first use", "vlan"}
+"""The names of the checks that a manual installation does not have to pass."""
 
 
 def stops_network_boot(check: Check) -> bool:
+    """Whether the check blocks for a reason that only concerns an installation by PXE boot."""
     return check.blocks and check.name in {*_NEEDED, Untested.NETWORK_BOOT}
 
 
 def usb_stick(facts: Facts) -> str:
-    """Empty if that way is closed to the host."""
+    """Return a sentence with the commands for installing this host from a USB stick.
+
+    It is empty if that is not possible: for another product than Proxmox VE, or without a cluster.
+    """
     name, has_cluster = facts.host.hostname, facts.survey is not None or facts.restoration.plan is not None
     if facts.product is not Product.PVE or not has_cluster:
         return ""
@@ -29,6 +34,7 @@ def usb_stick(facts: Facts) -> str:
 
 
 def with_usb_stick(check: Check, facts: Facts) -> Check:
+    """Return the check with the advice to use a USB stick appended, if it blocks only the PXE boot."""
     if not stops_network_boot(check):
         return check
     return evolve(check, advice=f"{check.advice} {usb_stick(facts)}".strip())

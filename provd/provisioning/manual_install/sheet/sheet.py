@@ -1,4 +1,4 @@
-"""The installer sheet. A pure function of what provd has stored, so it needs no running node."""
+"""Builds the installer sheet. It is a pure function of what provd has stored, so it needs no running node."""
 
 from collections.abc import Iterator, Sequence
 from typing import TypedDict
@@ -19,18 +19,18 @@ READ_FINGERPRINT = (
 
 @frozen(kw_only=True)
 class SheetFacts:
-    """Empty values are unknown."""
+    """The facts from which an installer sheet is built. Empty values are unknown."""
 
     node: str = ""
     is_new: bool = False
-    """It has never been a node. Then the other values are those of the cluster."""
+    """Whether the host has never been a node. Then the other values are those of the cluster."""
     is_online: bool = False
     has_settings: bool = True
     release: str = ""
     layout: Layout = Factory(Layout)
     address: StaticAddress | None = None
     macs: Sequence[str] = ()
-    """Of the cards below the address."""
+    """The MAC addresses of the NICs that carry the management address."""
     tag: str = ""
     lacp: bool = False
     disks: Sequence[Disk] = ()
@@ -64,6 +64,7 @@ class InstallerSheet(TypedDict):
 
 
 def installer_sheet(facts: SheetFacts) -> InstallerSheet:
+    """Build the sheet that tells the owner what to enter in the installer, and which command to run next."""
     address = str(facts.address.cidr.ip) if facts.address is not None and not facts.is_new else None
     return InstallerSheet(
         hostname=facts.node,
@@ -82,6 +83,7 @@ def installer_sheet(facts: SheetFacts) -> InstallerSheet:
 
 
 def _warnings(facts: SheetFacts) -> Iterator[str]:
+    """Yield the sheet's warnings: that the node may still run, and that it has no configuration backup."""
     if facts.is_online:
         yield (
             f"{facts.node} was online when provd last looked. If it still runs, first run "
@@ -93,10 +95,12 @@ def _warnings(facts: SheetFacts) -> Iterator[str]:
 
 
 def _entry(name: str, label: str, value: object, otherwise: str, hint: str = "") -> SheetEntry:
+    """Build one row of the sheet. Its hint is `hint` if `value` is known, and `otherwise` if it is not."""
     return SheetEntry(name=name, label=label, value=str(value or ""), hint=hint if value else otherwise)
 
 
 def _system(facts: SheetFacts) -> Iterator[SheetEntry]:
+    """Yield the sheet's rows for the release, file system, time zone and password."""
     layout, major = facts.layout, facts.release.partition(".")[0]
     yield _entry(
         "release", "Proxmox VE ISO", facts.release, "the release of your cluster", f"or a later {major}.x"
@@ -115,6 +119,7 @@ def _system(facts: SheetFacts) -> Iterator[SheetEntry]:
 
 
 def _network(facts: SheetFacts) -> Iterator[SheetEntry]:
+    """Yield the sheet's rows for the management NIC, host name, IP address, gateway and DNS server."""
     address, domain = facts.address, facts.layout.domain or "home.arpa"
     cabled = "the card with the cable to your nodes' network"
     yield _entry(
