@@ -70,7 +70,10 @@ PRUNE = BackgroundJob(
 
 @frozen
 class Listeners:
-    """They stay open while the parts are built again, so clients wait. Servers get copies to close."""
+    """The daemon's listening sockets.
+
+    They stay open while the parts are built again, so clients wait. Servers get duplicates to close.
+    """
 
     web: Sequence[socket]
     images: socket
@@ -83,7 +86,7 @@ async def run(
     runtime: Runtime = REAL,
     on_ready: Callable[[Parts], None] = lambda _: None,
 ) -> None:
-    """Serve until SIGTERM or SIGINT. Raises `ProvdError` if it cannot start.
+    """Run the daemon until SIGTERM or SIGINT. Raises `ProvdError` if it cannot start.
 
     `on_ready` gets the parts when they serve, also after changed settings have built them again.
     """
@@ -118,7 +121,10 @@ async def run_parts(
     runtime: Runtime,
     on_ready: Callable[[Parts], None],
 ) -> Config | None:
-    """Serve until a signal stops provd, or return the configuration for which the parts are built again."""
+    """Build the parts, and run all servers and background tasks until a signal or a change of the settings.
+
+    Returns the configuration for which the parts are to be built again, or None after a signal.
+    """
     changed = None
     spool.DIRECTORY.set(config.paths.state_dir)
     if config.pxe.enabled:  # The first DHCP reply must not block the event loop.
@@ -206,42 +212,43 @@ async def run_parts(
 
 
 def add_background_jobs(parts: Parts, https_end: datetime | None) -> None:
-    """Those that no part has added itself."""
-    fleet, old_system, connection = parts.fleet, parts.host_os.system_reader, parts.proxmox.connection
+    """Register the background jobs that no part has added itself."""
+    fleet, reader, connection = parts.fleet, parts.host_os.system_reader, parts.proxmox.connection
     check_certificates = partial(certificates.check, fleet, parts.monitoring.cluster_monitor, https_end)
     self_checks.add_background_jobs(fleet)
-    for one in (
+    for job in (
         ScheduledJob(WATCH),
         ScheduledJob(pending_updates.ANNOUNCING),
         ScheduledJob(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         ScheduledJob(PRUNE, lambda _: prune(parts), at_start=True),
         NodeHardware(fleet, connection).scheduled_job,
-        temporary_options.scheduled_job(fleet, old_system.admin),
-        LateDownloads(fleet, old_system.admin, parts.operations).scheduled_job,
-        *SavedFilesCleanup(old_system.snapshots, old_system.archives, connection.clock_doubt).scheduled_jobs,
+        temporary_options.scheduled_job(fleet, reader.admin),
+        LateDownloads(fleet, reader.admin, parts.operations).scheduled_job,
+        *SavedFilesCleanup(reader.snapshots, reader.archives, connection.clock_doubt).scheduled_jobs,
     ):
-        fleet.background_jobs.add(one)
+        fleet.background_jobs.add(job)
 
 
 def on_copies(
     serve: Callable[..., Awaitable[None]], sockets: Sequence[socket]
 ) -> Callable[..., Awaitable[None]]:
-    """Each start of a server gets new copies of the sockets, because it closes them."""
-    return lambda task_status: serve([one.dup() for one in sockets], task_status=task_status)
+    """Wrap `serve` so that each start gets new duplicates of the sockets, because a server closes them."""
+    return lambda task_status: serve([listener.dup() for listener in sockets], task_status=task_status)
 
 
 def served_certificate(config: Config) -> Path:
+    """Return the path of the HTTPS certificate: the configured file, or else provd's own."""
     return config.https.certificate_file or own_certificate(config)
 
 
 def https_expiry(config: Config) -> datetime | None:
-    """None without HTTPS."""
+    """Return when the HTTPS certificate expires, or None if HTTPS is off."""
     return certificate.expiry(served_certificate(config)) if config.https.enabled else None
 
 
 @contextmanager
 def sole_daemon(state_dir: Path) -> Iterator[None]:
-    """Allow only one daemon per state directory. Raises `InUse` if another one is running.
+    """Lock the state directory for the block. Raises `InUse` if another provd is running with it.
 
     The kernel releases the lock when the process ends.
     """
@@ -272,7 +279,10 @@ def _require_writable(state_dir: Path) -> None:
 
 
 async def report_server_types(parts: Parts) -> None:
-    """Report a change of server-types.yaml. An invalid file is logged, and the previous types stay active."""
+    """Apply the deadlines of a reloaded server-types.yaml, and log the reload.
+
+    An invalid file is logged as an error, and the previous types stay active.
+    """
     parts.baremetal.deadlines.update()
     if parts.server_types.problem is None:
         new_activity = NewActivity(event=Event.SERVER_TYPES_RELOADED, message="reloaded server-types.yaml")
@@ -287,6 +297,7 @@ async def report_server_types(parts: Parts) -> None:
 
 
 async def deliver_to_inventory(parts: Parts, environ: Mapping[str, str]) -> None:
+    """Send the outbox to the external inventory until cancelled. It returns at once if none is configured."""
     section = parts.config.infrastructure
     if not section.base_url:
         return
@@ -302,7 +313,10 @@ async def deliver_to_inventory(parts: Parts, environ: Mapping[str, str]) -> None
 async def resume_operations(
     parts: Parts, marker: RunMarker, *, task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED
 ) -> None:
-    """Resume operations, or pause them if the database may be out of date. Then keep `marker` up to date."""
+    """Resume operations, or pause them and the rollout if the database may be out of date.
+
+    Then it keeps `marker` up to date and drives rollouts, until cancelled.
+    """
     doubt = marker.doubt()
     parts.operations.resume(paused=doubt.paused if doubt else ())
     task_status.started()
@@ -325,9 +339,16 @@ async def resume_operations(
 
 
 async def prune(parts: Parts) -> None:
-    """Delete old activity rows, old snapshots and expired keys of failed joins."""
+    """Delete old activity rows, old configuration backups and expired keys of failed joins.
+
+    It also reserves the emergency disk space again.
+    """
 
     def forget(confirmed: datetime | None, db: Db) -> None:
+        """Delete the old rows.
+
+        Keys expire only if the time is `confirmed`, which is None for a doubted clock.
+        """
         activity.prune(db, now())
         if confirmed is not None:
             rejoins.forget_expired(db, confirmed)
@@ -345,7 +366,7 @@ async def stop_on_signal(
     *,
     task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """SIGTERM and SIGINT stop the daemon; SIGHUP reloads server-types.yaml."""
+    """Handle signals: SIGTERM and SIGINT stop the daemon, and SIGHUP reloads server-types.yaml."""
     with runtime.open_signal_receiver(signal.SIGTERM, signal.SIGINT, signal.SIGHUP) as signals:
         task_status.started()
         async for number in signals:

@@ -1,4 +1,4 @@
-"""All kinds of operations."""
+"""Lists all kinds of operations, and the rules that they share, for the engine in `provd.operations`."""
 
 from collections.abc import Mapping
 
@@ -48,11 +48,16 @@ KINDS: Mapping[Kind, Definition] = {
 
 
 async def _before_resume(context: Context) -> None:
+    """Verify that a paused operation may go on, and record which of its guests have moved.
+
+    Raises `Conflict` if it would harm its host as that is today, or if provd cannot tell.
+    """
     await require_current(context)
     await note_moved_guests(context)
 
 
 async def _before_cancel(context: Context) -> None:
+    """Before a paused operation is cancelled, record whether its guests have moved and its node has left."""
     await note_moved_guests(context)
     await note_departure(context)
 

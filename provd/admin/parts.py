@@ -48,7 +48,10 @@ class AdminParts:
         monitoring: MonitoringParts,
         settings: Settings,
     ) -> "AdminParts":
-        """Build them, and give the fleet the authority that stops an outdated or locked-out provd."""
+        """Create the objects for provd's own backups and checks.
+
+        It also gives the fleet the authority that stops an outdated or locked-out provd.
+        """
         config, boot = core.config, baremetal.boot
         contents = Contents(
             config,

@@ -55,6 +55,7 @@ class BaremetalParts:
     async def build(
         cls, core: CoreParts, proxmox: ProxmoxParts, engine: Engine, boot: NetworkBoot, image_jobs: ImageJobs
     ) -> "BaremetalParts":
+        """Create the objects for PXE boot, power control and installers, and offer some to steps."""
         config, fleet = core.config, core.fleet
         power_passwords = PowerPasswords(core.seal, credentials_dir(core.environ))
         power = PowerControl(fleet, core.server_types, power_passwords, lambda: boot.lan)

@@ -28,7 +28,10 @@ class MonitoringParts:
         notifier: Notifier,
         follow: Callable[[Cluster], Awaitable[object]],
     ) -> "MonitoringParts":
-        """Build them. `follow` gets the cluster after each check of it."""
+        """Create the monitors of the cluster and its nodes, and the alerting.
+
+        `follow` gets the cluster after each check of it.
+        """
         fleet, connection = core.fleet, proxmox.connection
         monitor = ClusterMonitor(
             proxmox.access, core.config.ssh, connection, proxmox.node_keys, fleet, follow

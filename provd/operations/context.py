@@ -1,4 +1,4 @@
-"""What a step works with."""
+"""The context that each step gets: its operation, the daemon's services, and SSH to its host."""
 
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
@@ -26,9 +26,10 @@ from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
 
 ASK_SECONDS = 90.0
+"""The default time limit of a command in `Context.ask`."""
 
 INSTALLED = (State.FIRST_BOOT, State.JOINING)
-"""The new system runs, and has got the temporary SSH key."""
+"""The states of a host whose new system runs, and has got the temporary SSH key."""
 
 
 T = TypeVar("T")
@@ -57,36 +58,46 @@ class Services:
         return self.fleet.store
 
     def add(self, *services: object) -> None:
+        """Register objects, so that steps can get each of them by its class."""
         self.by_class.update({type(service): service for service in services})
 
     def __getitem__(self, kind: type[T]) -> T:
+        """Return the object that was added for exactly this class. Raises `KeyError` if there is none."""
         return cast(T, self.by_class[kind])
 
     def context(self, operation: Operation) -> "Context":
+        """Return the context for the steps of an operation, with the root password if provd has it."""
         password = self.passwords.of(operation.id)
         return Context(fleet=self.fleet, operation=operation, password=password, services=self)
 
 
 @frozen(kw_only=True)
 class Context(OperationContext):
+    """What a step works with: its operation and host, the services, and ways to run commands on the host."""
+
     services: Services = field(repr=False)
     keeps_login: bool = False
-    """False: each command of `run` has a login of its own."""
+    """Whether the commands of `run` share an SSH login. Otherwise each has a login of its own."""
 
     async def with_password(self) -> "Context":
-        """Wait until provd can change the cluster: after a restart, an operator may have to help."""
+        """Return a copy of the context with the cluster's root password, if provd needs one.
+
+        After a restart of provd, it may wait until an operator has entered the password again.
+        """
         return evolve(self, password=(await self.services.passwords.add_to(self)).password)
 
     @property
     def ending(self) -> Outcome | None:
-        """The outcome of the operation, if that is decided."""
+        """The outcome of the operation, or None while that is not decided."""
         return self.store.read(lambda db: operations.get(db, self.operation.id)).ending
 
     def has_done(self, step: str) -> bool:
+        """Whether the step with this name has succeeded in this operation."""
         rows = self.store.read(lambda db: steps.of(db, self.operation.id))
         return any(row.name == step and row.outcome is Outcome.DONE for row in rows)
 
     def plans(self, step: str) -> bool:
+        """Whether the step with this name is in the operation's plan, whether or not it has run."""
         return any(row.name == step for row in self.store.read(lambda db: steps.of(db, self.operation.id)))
 
     async def include(self, *names: str) -> None:
@@ -94,37 +105,45 @@ class Context(OperationContext):
         await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))
 
     def has_unfinished(self, step: str) -> bool:
-        """Whether the host has a leftover that this step resolves."""
+        """Whether the host has an unfinished step with this name."""
         return step in self.store.read(lambda db: unfinished_steps.steps(db, self.host_id))
 
     async def mark_unfinished(self, step: str, message: str) -> None:
-        """Show `message` on the host until `step` has succeeded. Call this before making the change."""
+        """Record an unfinished step, so that the host shows `message` until `step` has succeeded.
+
+        Call this before making the change.
+        """
         await self.fleet.change(lambda change: unfinished_steps.put(change.db, self.host_id, step, message))
 
     async def resolve(self, step: str) -> None:
+        """Remove the step with this name from the host's unfinished steps."""
         await self.fleet.change(lambda change: unfinished_steps.resolve(change.db, self.host_id, step))
 
     @property
     def ssh(self) -> HostSsh:
-        """SSH to the new system with the temporary key."""
+        """The SSH client for the newly installed system, which logs in with the temporary key."""
         return self.services.keys.ssh(self)
 
     @property
     def has_temporary_key(self) -> bool:
+        """Whether the host runs a newly installed system that still has the operation's temporary SSH key."""
         return self.host.state in INSTALLED and self.ending is not Outcome.DONE
 
     @property
     def avoided_node(self) -> str:
-        """For `avoid` in a question about a running member."""
+        """The node to avoid in queries about this host: the host itself, or empty if it is the only node."""
         return self.services.admin.node_to_avoid(self.node)
 
     @property
     def run_name(self) -> str:
-        """For the files of this operation on its host. A restored database uses the same numbers again."""
+        """A unique name for the files of this operation on its host, made of its ID and its start time.
+
+        The ID is not enough, because a restored database uses the same numbers again.
+        """
         return f"{self.operation.id}-{self.operation.started_at:%Y%m%d%H%M%S}"
 
     def forget_logins(self) -> None:
-        """Make the next command on the host prove that provd can still log in."""
+        """Drop the kept SSH logins to the host, so the next command proves that provd can still log in."""
         self.services.ssh_logins.forget(self.node)
 
     @contextmanager
@@ -137,7 +156,10 @@ class Context(OperationContext):
             self.forget_logins()
 
     async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float = ASK_SECONDS) -> Completed:
-        """Run a command once on a member. Raises `ClusterFailed`, and `HostKeyMismatch`."""
+        """Run a command over SSH on the operation's node, once and with a time limit.
+
+        Raises `ClusterFailed` and `HostKeyMismatch`.
+        """
         return await self.services.admin.ask(self.node, command, stdin, seconds=seconds)
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:

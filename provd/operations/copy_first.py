@@ -1,4 +1,4 @@
-"""Saves a recovery copy before a step that cannot be undone, so that a recovered provd knows of it."""
+"""Saves a backup of provd before a step that cannot be undone, so that a recovered provd knows of it."""
 
 import trio
 
@@ -6,12 +6,17 @@ from provd.domain.activity import Event, Level
 from provd.operations.context import Context
 
 SECONDS = 60.0
+"""How long a step waits for the backup."""
 URGENT_SECONDS = 15.0
-"""For an urgent operation: guests are down, and so may be every place for a copy."""
+"""The same limit for an urgent operation: guests are down, and so may be every place for a backup."""
 
 
 async def copy_first(context: Context, title: str, *, is_urgent: bool) -> None:
-    """The step goes on without a copy. Raises `Superseded`, which the attempt may have found out."""
+    """Save a backup of provd before the irreversible step `title`, unless the host is a test machine.
+
+    If that fails or takes too long, it logs a warning, and the step goes on. Raises `Superseded` if provd may
+    not change machines, which the attempt may have found out.
+    """
     if context.host.is_test:
         return
     authority = context.fleet.authority

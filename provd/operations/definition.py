@@ -1,4 +1,4 @@
-"""What a kind of operation is."""
+"""The definition of a kind of operation: its phases, steps, options and hooks."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -14,7 +14,7 @@ from provd.operations.step import Situation, Step
 from provd.store.host_changes import Change
 
 Hook = Callable[[Services, Change, Host, Operation], None]
-"""Runs inside a transaction of the operation, so it reads only from `change.db`."""
+"""A function that runs inside a transaction of the operation, so it reads only from `change.db`."""
 
 
 @frozen
@@ -22,13 +22,15 @@ class Phase:
     """Steps that pages show under one title. A phase without steps marks the end."""
 
     key: str
-    """The API has it as `step`."""
+    """The identifier of the phase, which the API has as `step`."""
     title: str
     steps: Sequence[Step] = ()
 
 
 @frozen(kw_only=True)
 class Definition:
+    """A kind of operation: its steps in phases, and the hooks that run at its start and end."""
+
     phases: Sequence[Phase]
     options: type[OperationOptions] = OperationOptions
     on_start: Callable[[Services, Change, Host, Operation, Any], None]
@@ -39,27 +41,28 @@ class Definition:
     on_run: Callable[[Context], None] = lambda _: None
     """Checks that the operation can go on: at its start, and after each restart of provd or pause."""
     on_resume: Hook = lambda *_: None
-    """After a pause, which ends every offer to boot."""
+    """Runs when the operation is resumed after a pause, which ends every offer to boot."""
     on_success: Hook = lambda *_: None
     on_failure: Hook = lambda *_: None
-    """Also after a cancellation."""
+    """Runs when the operation ends after a failure or a cancellation."""
     explain: Callable[[Context, Reason], Reason] = lambda _, reason: reason
     """Completes the reason of a failure or cancellation, after the clean-up."""
     names_unfinished_steps: bool = True
-    """A failure lists the unfinished steps of the host. False: this kind leaves none."""
+    """Whether a failure lists the unfinished steps of the host. False for a kind that leaves none."""
     warns: bool = False
-    """What its steps return is a warning in its result, although it has succeeded."""
+    """Whether the texts that its steps return become a warning in its result, although it has succeeded."""
     is_urgent: bool = False
-    """Guests are down until it ends, so its steps wait only briefly for a backup of provd."""
+    """Whether guests are down until it ends, so that its steps wait only briefly for a backup of provd."""
     strict: bool = False
-    """The operation fails at its end if a step was incomplete."""
+    """Whether the operation fails at its end if a step was incomplete."""
 
     @property
     def steps(self) -> Mapping[str, Step]:
-        """By name, in order."""
+        """The steps of all phases by name, in the order in which they run."""
         return {step.name: step for phase in self.phases for step in phase.steps}
 
     def plan(self, situation: Situation) -> list[StepRow]:
+        """Return a row for every step in order, marked as planned if the step applies in this situation."""
         return [
             StepRow(name=step.name, title=step.title, phase=phase.key, planned=step.when(situation))
             for phase in self.phases

@@ -24,7 +24,7 @@ class Registry:
     before_resume: Callable[[Context], Awaitable[None]]
     """Compares a paused operation with the cluster. Raises `Conflict` if it must not go on."""
     before_cancel: Callable[[Context], Awaitable[None]]
-    """Records what a paused operation has left behind without knowing it."""
+    """Records the changes that a paused operation has made without knowing it, before it is cancelled."""
     derive_rows: Callable[[Mapping[Kind, Definition], Db, Operation, SituationOf], list[StepRow]]
     """Returns the steps of an operation from a release that recorded none."""
 

@@ -53,7 +53,7 @@ ANSWER_SECONDS = 20.0
 """How long a cancel request waits for an unavailable database, before it reports that the result is not
 saved."""
 MOST_WAITS = 9
-"""How many times it waits that long while the database is available, because the clean-up can take long."""
+"""How often a cancel request waits that long while the database is available, as a clean-up can be slow."""
 
 STOP_SECONDS = 5.0
 """How long a stop of the daemon waits for operations that are ending. systemd kills it after ten seconds."""
@@ -63,6 +63,7 @@ _LEVELS: Mapping[Outcome, Level] = {
     Outcome.CANCELLED: Level.WARNING,
     Outcome.FAILED: Level.ERROR,
 }
+"""The level at which the activity log shows each outcome."""
 
 
 class Workflow(Protocol):
@@ -77,44 +78,50 @@ class Workflow(Protocol):
         """
 
     async def run(self, operation: Operation) -> Reason | None:
-        """Take the steps that are left. Returns what went wrong without failing the operation."""
+        """Run the remaining steps. Return what went wrong without failing the operation, or None."""
 
     async def before_resume(self, operation: Operation) -> None:
         """Compare a paused operation with the cluster. Raises `Conflict` if it must not go on."""
 
     async def before_cancel(self, operation: Operation) -> None:
-        """Record what a paused operation has left behind without knowing it."""
+        """Record the changes that a paused operation has made without knowing it, before it is cancelled."""
 
     def on_resume(self, change: Change, host: Host) -> None:
-        """Offer the installer again if the host was waiting for it before the pause."""
+        """Restore what the pause has ended, like an offer to boot that the host was waiting for."""
 
     def on_success(self, change: Change, operation: Operation) -> None:
-        """Write the result."""
+        """Write the result of a successful operation, in the transaction that ends it."""
 
     async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         """Undo what can be undone. Returns `reason`, with what remains. The caller sets the deadline."""
 
     def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
-        """Runs in the transaction that ends the operation and wipes its secrets."""
+        """Record a failure or cancellation, in the transaction that ends it and wipes its secrets."""
 
 
 @define
 class _Running:
+    """The in-memory state of an active operation, with the scopes that cancel and pause it."""
+
     operation: Operation
     scope: trio.CancelScope = field(factory=trio.CancelScope)
     workflow_scope: trio.CancelScope = field(factory=trio.CancelScope)
-    """Inside `scope`. Cancelled by a pause."""
+    """The scope inside `scope` that a pause cancels."""
     resumed: trio.Event | None = None
-    """None: it is not paused."""
+    """The event that ends its pause. None if it is not paused."""
     over: trio.Event = field(factory=trio.Event)
     verdict: tuple[Outcome, Reason] = (Outcome.CANCELLED, Reason("cancelled"))
+    """The outcome and reason that apply if `scope` is cancelled."""
     is_doubted: bool = False
-    """It goes on without an operator although the database may be old, so it is compared first."""
+    """Whether it must be compared with the cluster first: it goes on by itself, but the database may be old.
+    """
     ends: bool = False
-    """The workflow has ended. `over` is set when the result is on disk."""
+    """Whether the workflow has ended. `over` is set when the result is on disk."""
 
 
 class Operations:
+    """Starts, pauses, resumes and cancels operations, and runs each one as a task."""
+
     def __init__(self, fleet: Fleet, workflow: Workflow, nursery: trio.Nursery) -> None:
         self._fleet = fleet
         self._workflow = workflow
@@ -130,9 +137,13 @@ class Operations:
     async def start_on(
         self, host_of: Callable[[Change], Host], kind: Kind, started_by: str, options: OperationOptions | None
     ) -> Operation:
-        """Like `start`. `host_of` runs in the same transaction, so it can register the host."""
+        """Lock the host that `host_of` returns, and start an operation. Raises `Conflict` if it is busy.
+
+        `host_of` runs in the same transaction, so it can register the host.
+        """
 
         def begin(change: Change) -> Operation:
+            """Create the operation in the database, and let the workflow save what it needs."""
             host = host_of(change)
             test_minutes = options.test_minutes if options else 0
             operation = operations.open_(
@@ -155,9 +166,10 @@ class Operations:
         """
         active = self._fleet.store.read(operations.active)
         states = {operation.id: self._fleet.host(operation.host_id).state for operation in active}
-        for operation in sorted(active, key=lambda one: states[one.id] is not State.JOINING):
+        for operation in sorted(active, key=lambda other: states[other.id] is not State.JOINING):
             self._launch(operation, paused=states[operation.id] in paused or bool(operation.paused))
-            # A join looks at the host and the cluster by itself, and must not be late for its lock.
+            # An operation whose host is joining checks the host and the cluster by itself, and must not be
+            # late for its lock.
             if paused and not operation.paused and states[operation.id] not in (*paused, State.JOINING):
                 self._live[operation.id].is_doubted = True
 
@@ -179,7 +191,10 @@ class Operations:
         self._stop_workflows(operation.id for operation in saved)  # some may have started meanwhile
 
     async def resume_paused(self, operation_id: OperationId, by: str) -> Operation:
-        """Raises `Conflict` if it is not paused, or if provd or its record is outdated."""
+        """Compare a paused operation with the cluster, resume it for an operator, and return it.
+
+        Raises `Conflict` if it is not paused, or if provd or its record is outdated.
+        """
         if (paused := self._paused(operation_id)) is not None:
             await self._fleet.authority.check_after_pause()
             await self._fleet.authority.require()
@@ -220,16 +235,22 @@ class Operations:
         return self._fleet.store.read(lambda db: operations.get(db, operation_id))
 
     async def fail(self, operation_id: OperationId, error: ProvdError) -> None:
-        """Fail an operation for a reason that its own task cannot see, and wait for its end. No-op if it
-        has ended."""
+        """Fail an operation for a reason that its own task cannot see, and wait for its end.
+
+        It does nothing if the operation has ended.
+        """
         if operation_id in self._live:
             await self._end(operation_id, Outcome.FAILED, error.reason)
 
     async def _end(self, operation_id: OperationId, outcome: Outcome, reason: Reason) -> None:
+        """Stop a running operation with this outcome, and wait until its end is saved.
+
+        Raises `Conflict` if it has already ended, and `StoreUnavailable` if the end is not saved in time.
+        """
         live = self._live.get(operation_id)
         if live is None:
-            over = self._fleet.store.read(lambda db: operations.get(db, operation_id))
-            raise Conflict(f"operation {operation_id} has already ended: {over.outcome}")
+            ended = self._fleet.store.read(lambda db: operations.get(db, operation_id))
+            raise Conflict(f"operation {operation_id} has already ended: {ended.outcome}")
         live.verdict = (outcome, reason)
         live.scope.cancel(reason=str(reason))
         self._disarm(live)
@@ -239,26 +260,30 @@ class Operations:
                 return
             if self._fleet.store.trouble:
                 break
-        one = live.operation
+        operation = live.operation
         raise StoreUnavailable(
-            f"{one.noun} {one.id} of {one.hostname} has stopped and its installer is no longer offered, but"
-            f" this is not saved yet: {self._fleet.store.trouble or 'the disk is slow'}. provd keeps trying."
+            f"{operation.noun} {operation.id} of {operation.hostname} has stopped and its installer is no"
+            " longer offered, but this is not saved yet:"
+            f" {self._fleet.store.trouble or 'the disk is slow'}. provd keeps trying."
             " If provd restarts first, the operation resumes: cancel it again"
         )
 
     def _paused(self, operation_id: OperationId) -> Operation | None:
-        """None: it is not paused, or only its clean-up is left."""
+        """Return the operation if it is paused. None if it is not, or if only its clean-up is left."""
         operation = self._fleet.store.read(lambda db: operations.get(db, operation_id))
         return operation if operation.active and operation.paused and not operation.cleaning_up else None
 
     def _disarm(self, live: _Running) -> None:
-        """The host boots from its local disk from now on, even before this is saved."""
+        """Mark the operation as ending, so that its host boots from disk even before that is saved."""
         live.ends = True
         if live.operation.host_id is not None:
             self._fleet.disarmed.add(live.operation.host_id)
 
     def _stop_workflows(self, operation_ids: Iterable[OperationId]) -> None:
-        """Stop their workflows and disarm their hosts until they are resumed."""
+        """Pause the workflows of these operations in memory.
+
+        Their hosts boot from disk until they are resumed.
+        """
         for live in filter(None, map(self._live.get, operation_ids)):
             if live.resumed is None and not live.ends:
                 live.resumed = trio.Event()
@@ -267,6 +292,7 @@ class Operations:
                     self._fleet.disarmed.add(live.operation.host_id)
 
     def _launch(self, operation: Operation, *, paused: bool = False) -> None:
+        """Start the task that runs the operation. With `paused`, it waits until it is resumed."""
         live = self._live[operation.id] = _Running(operation)
         if paused:
             self._stop_workflows([operation.id])
@@ -275,6 +301,7 @@ class Operations:
         )
 
     async def _run(self, operation: Operation, live: _Running) -> None:
+        """Run an operation's workflow, clean up if it fails or is cancelled, and save the result."""
         name = f"{operation.noun} {operation.id}"
         with log_context(host=operation.hostname, operation=operation.id):
             try:
@@ -291,7 +318,7 @@ class Operations:
                 decide = partial(self._decide, operation, outcome, reason)
                 outcome, reason = await keep_running(self._fleet, f"the outcome of {name}", decide)
             if outcome is not Outcome.DONE:
-                reason = await self._cleaned_up(operation, outcome, reason)
+                reason = await self._clean_up(operation, outcome, reason)
             close = partial(self._close, operation, outcome, reason)
             await keep_running(self._fleet, f"the end of {name}", close)
             if operation.host_id is not None:
@@ -300,7 +327,10 @@ class Operations:
             live.over.set()
 
     async def _work(self, live: _Running, name: str) -> tuple[Outcome, Reason]:
-        """Run the workflow, and again after each pause."""
+        """Run the workflow, and again after each pause, and return its outcome and reason.
+
+        If only the clean-up is left, it returns the saved outcome. `Superseded` pauses all operations.
+        """
         while True:
             while live.resumed is not None:
                 await live.resumed.wait()
@@ -316,7 +346,10 @@ class Operations:
                 await self.pause(str(exc))
 
     async def _compare(self, live: _Running) -> None:
-        """Raises `Superseded` if the cluster shows that the database is old."""
+        """Compare the operation with the cluster.
+
+        Raises `Superseded` if that shows that the database is old.
+        """
         try:
             await self._workflow.before_resume(live.operation)
         except Conflict as exc:
@@ -324,7 +357,10 @@ class Operations:
         live.is_doubted = False
 
     async def _decide(self, operation: Operation, outcome: Outcome, reason: Reason) -> tuple[Outcome, Reason]:
-        """Save the outcome before the clean-up, so that a restart cannot undo a cancellation."""
+        """Save a failure or cancellation before the clean-up, so that a restart of provd cannot undo it.
+
+        Returns the outcome and reason that count: done, if the workflow has already decided that it is.
+        """
 
         def write(change: Change) -> Operation:
             steps.end_current(change.db, operation.id, outcome, reason.cause, change.at)
@@ -335,7 +371,11 @@ class Operations:
             return Outcome.DONE, evolve(reason, cause=f"{decided.reason.cause}: {reason.cause}")
         return decided.cleaning_up, decided.reason
 
-    async def _cleaned_up(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
+    async def _clean_up(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
+        """Undo the operation's steps within `CLEAN_UP_SECONDS`, and return `reason` with what remains.
+
+        If the clean-up fails or times out, it returns `reason` as it is.
+        """
         what = f"the clean-up of {operation.noun} {operation.id}"
         with reporting_errors(self._fleet, what), trio.move_on_after(CLEAN_UP_SECONDS):
             try:
@@ -345,6 +385,11 @@ class Operations:
         return reason
 
     async def _close(self, operation: Operation, outcome: Outcome, reason: Reason) -> None:
+        """End the operation in one transaction: run its hook, save and log the outcome, delete its secrets.
+
+        After a failure or cancellation, a host whose installation was under way is marked as failed.
+        """
+
         def close(change: Change) -> None:
             host_id = operations.get(change.db, operation.id).host_id
             if outcome is Outcome.DONE:
@@ -376,7 +421,10 @@ class Operations:
 
 @asynccontextmanager
 async def open_operations(fleet: Fleet, workflow: Workflow) -> AsyncIterator[Operations]:
-    """Run all operations in a nursery. Leaving it stops them without an outcome."""
+    """Yield the `Operations` whose tasks run until the block ends. Then they stop without an outcome.
+
+    Those that are ending get `STOP_SECONDS` to save their result.
+    """
     async with trio.open_nursery() as nursery:
         runner = Operations(fleet, workflow, nursery)
         yield runner
@@ -386,7 +434,11 @@ async def open_operations(fleet: Fleet, workflow: Workflow) -> AsyncIterator[Ope
 
 
 def explain(exc: Exception, operation: Operation) -> Reason:
-    """The reason of an expected error. Any other error is a bug."""
+    """Return the reason to show for an error of an operation.
+
+    A `ProvdError`, or a group of only those, gives its own. Any other error is a bug: it is logged with its
+    traceback, and shown as an internal error.
+    """
     if isinstance(exc, ProvdError):
         return exc.reason
     if isinstance(exc, ExceptionGroup):

@@ -41,29 +41,39 @@ class Sequencer:
         return self.services[Registry]
 
     def plan(self, kind: Kind, host: Host, options: OperationOptions) -> list[StepRow]:
-        """The steps of an operation that would start now."""
+        """Return the steps that an operation of this kind would have if it started now."""
         situation = self.services.store.read(lambda db: self._situation(db, host, options))
         return [row for row in self.registry.kinds[kind].plan(situation) if row.planned]
 
     def rows(self, operation: Operation) -> list[StepRow]:
+        """Return the operation's planned steps with their progress.
+
+        They are derived if it has none stored.
+        """
+
         def read(db: Db) -> list[StepRow]:
             return steps.of(db, operation.id) or [row for row in self._derive(db, operation) if row.planned]
 
         return self.services.store.read(read)
 
     def will_erase(self, operation: Operation) -> bool:
+        """Whether the operation still has a step to run or finish that can erase disks."""
         known = self.registry.kinds[operation.kind].steps
         return any(known[row.name].erases for row in self.rows(operation) if row.outcome is None)
 
     def cancel_effects(self, operation: Operation) -> list[str]:
-        """What `undo` would do now, and what would stay."""
+        """Return the sentences for the cancel dialog: what would be undone now, and what would stay."""
         context = self.services.context(operation)
         started = self._to_undo(operation)
         skipped = [step for step in started if _is_forbidden(context, step)]
-        effects = [one for step in started if step not in skipped for one in step.on_cancel(context)]
+        effects = [effect for step in started if step not in skipped for effect in step.on_cancel(context)]
         return [*_left_by(context, skipped), *effects]
 
     async def run(self, operation: Operation) -> Reason | None:
+        """Run the operation's remaining steps. Return a reason if some were incomplete or warn, or else None.
+
+        A `strict` kind raises `Incomplete` instead if a step was incomplete.
+        """
         fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
         await self._record(operation)
         context = self.services.context(operation)
@@ -73,15 +83,18 @@ class Sequencer:
         finally:
             context.forget_logins()
         if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
-            said = " ".join(row.detail for row in self.rows(operation)).strip() if kind.warns else ""
-            return Reason(said) if said else None
+            warnings = " ".join(row.detail for row in self.rows(operation)).strip() if kind.warns else ""
+            return Reason(warnings) if warnings else None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
         if kind.strict:
             raise Incomplete(failed[0].detail if len(failed) == 1 and failed[0].detail else cause)
         return Reason(cause, evidence=[row.detail for row in failed if row.detail])
 
     async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
-        """Undo all steps that have started, in reverse. Returns `reason` with what is left."""
+        """Undo all steps that have started, in reverse.
+
+        Return `reason` with what is left, and with advice.
+        """
         await self._record(operation)
         context, left, skipped = self.services.context(operation), [], []
         if context.was_paused:
@@ -92,10 +105,10 @@ class Sequencer:
             elif step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
         left += _left_by(context, skipped)
-        owed = context.store.read(lambda db: unfinished_steps.of(db, context.host_id))
-        said = context.store.read(lambda db: _step_in_cause(db, operation, outcome))
+        unfinished = context.store.read(lambda db: unfinished_steps.of(db, context.host_id))
+        named = context.store.read(lambda db: _step_in_cause(db, operation, outcome))
         if self.registry.kinds[operation.kind].names_unfinished_steps:
-            left += [one.message for one in owed if one.step != said]
+            left += [entry.message for entry in unfinished if entry.step != named]
         advice = self.registry.retry_advice(context)
         reason = evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
         return self.registry.kinds[operation.kind].explain(context, reason)
@@ -103,6 +116,10 @@ class Sequencer:
     def on_start(
         self, change: Change, host: Host, operation: Operation, options: OperationOptions | None
     ) -> None:
+        """Plan the steps of a new operation, run its kind's start hook, and mark the first step as started.
+
+        It also saves the host's present state as the operation's baseline.
+        """
         kind = self.registry.kinds[operation.kind]
         options = options or kind.options()
         assert isinstance(options, kind.options), f"a {operation.noun} has other options"
@@ -113,17 +130,24 @@ class Sequencer:
         steps.start_next(change.db, operation.id, change.at)
 
     async def before_resume(self, operation: Operation) -> None:
+        """Compare a paused operation with the cluster. Raises `Conflict` if it must not go on."""
         await self.registry.before_resume(self.services.context(operation))
 
     async def before_cancel(self, operation: Operation) -> None:
+        """Record the changes that a paused operation has made without knowing it, before it is cancelled."""
         await self.registry.before_cancel(self.services.context(operation))
 
     def on_resume(self, change: Change, host: Host) -> None:
+        """Run the resume hook of the kind of the host's active operation."""
         operation = operations.active_on(change.db, host.id)
         assert operation is not None, "it is this one"
         self.registry.kinds[operation.kind].on_resume(self.services, change, host, operation)
 
     def on_success(self, change: Change, operation: Operation) -> None:
+        """Complete a successful operation: list its incomplete steps as unfinished, and run its kind's hook.
+
+        It also forgets the operation's password, and unpins the configuration backup of a restored host.
+        """
         assert operation.host_id is not None, "a host with an operation is not removed"
         host = hosts.get(change.db, operation.host_id)
         self.services.passwords.forget(operation.id)
@@ -132,12 +156,21 @@ class Sequencer:
         unpin_if_restored(self.registry, change.db, host.id)
 
     def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
+        """Complete a failed or cancelled operation: forget its password, and run the hook of its kind.
+
+        It also unpins the configuration backup of a restored host.
+        """
         self.services.passwords.forget(operation.id)
         decided = operations.get(change.db, operation.id)
         self.registry.kinds[operation.kind].on_failure(self.services, change, host, decided)
         unpin_if_restored(self.registry, change.db, host.id)
 
     async def _take_steps(self, operation: Operation) -> None:
+        """Run the operation's steps from the current one on, and save the outcome of each.
+
+        `Incomplete` fails only that step, and any other error ends the run. A backup of provd precedes an
+        irreversible step.
+        """
         fleet, kind = self.services.fleet, self.registry.kinds[operation.kind]
         known = kind.steps
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
@@ -157,6 +190,7 @@ class Sequencer:
             await fleet.change(partial(_finish, context, step, outcome, detail))
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
+        """Return the started steps that are not undone yet, in reverse, then those whose undo always runs."""
         known, first, last = self.registry.kinds[operation.kind].steps, [], []
         for row in reversed(self.rows(operation)):
             step = known[row.name]
@@ -169,21 +203,23 @@ class Sequencer:
         return first + last
 
     def _situation(self, db: Db, host: Host, options: OperationOptions) -> Situation:
-        owed = unfinished_steps.steps(db, host.id)
+        """Read the facts about the host that decide which steps an operation needs."""
+        unfinished = unfinished_steps.steps(db, host.id)
         return Situation(
             options=options,
             joins=self.services.access.joins(host, db),
             pinned=config_backup.pinned(db, host.id) is not None,
-            owed=options.steps_to_finish(owed),
+            owed=options.steps_to_finish(unfinished),
             done=steps.done_since(db, host.id, *self.registry.installing_steps),
         )
 
     def _derive(self, db: Db, operation: Operation) -> list[StepRow]:
+        """Work out the steps of an operation from an earlier release, which stored none."""
         stored = operations.get(db, operation.id)
         return self.registry.derive_rows(self.registry.kinds, db, stored, partial(self._situation, db))
 
     async def _record(self, operation: Operation) -> None:
-        """Save the steps of an operation that an earlier release has started."""
+        """Save the steps of an operation that has none stored, because an earlier release has started it."""
         fleet = self.services.fleet
         if not fleet.store.read(lambda db: steps.of(db, operation.id)):
             rows = fleet.store.read(lambda db: self._derive(db, operation))
@@ -191,6 +227,10 @@ class Sequencer:
 
 
 def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change: Change) -> None:
+    """Save the outcome of the current step, start the next one, and update the host's unfinished steps.
+
+    After a step that `commits`, the operation counts as done and releases the membership lock.
+    """
     db, operation = change.db, context.operation
     steps.end_current(db, operation.id, outcome, detail, change.at)
     steps.start_next(db, operation.id, change.at)
@@ -205,16 +245,25 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
 
 
 def _is_forbidden(context: Context, step: Step) -> bool:
+    """Whether the step's undo must be skipped: it changes machines, and provd is outdated or locked out."""
     return step.undo is not None and not step.undo.is_harmless and bool(context.fleet.authority.refusal)
 
 
 def _left_by(context: Context, skipped: Sequence[Step]) -> list[str]:
+    """Return the sentences about what stays because these steps may not be undone.
+
+    Empty if there are none.
+    """
     left = [step.undo.if_skipped(context) for step in skipped if step.undo is not None]
     return [NOTHING_UNDONE, *filter(None, left)] if skipped else []
 
 
 async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
-    """Returns what is left. No error keeps the other steps from being undone."""
+    """Run the undo of one step within its time limit. Return what is left, or else mark the step as undone.
+
+    An error is logged and returned as text, so that the other steps are still undone. Only `StoreUnavailable`
+    is raised.
+    """
     try:
         with trio.fail_after(undo.seconds):
             left = await undo.do(context)
@@ -232,7 +281,10 @@ async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
 
 
 def _step_in_cause(db: Db, operation: Operation, outcome: Outcome) -> str | None:
-    """The only incomplete step. Its error is the cause of the failure, so its leftover would repeat that."""
+    """Return the name of the only incomplete step of a failed operation, or else None.
+
+    Its error is the cause of the failure, so listing it as an unfinished step would repeat that.
+    """
     failed = [row.name for row in steps.not_done(db, operation.id)]
     if (
         outcome is Outcome.FAILED

@@ -1,4 +1,4 @@
-"""What a step is."""
+"""The definition of a step of an operation, of its undo, and of the facts that decide whether it runs."""
 
 from collections.abc import Awaitable, Callable, Iterable
 
@@ -12,20 +12,21 @@ from provd.operations.context import Context
 
 @frozen(kw_only=True)
 class Situation:
-    """What decides which steps an operation needs."""
+    """The facts that decide which steps an operation needs."""
 
     options: OperationOptions
     joins: bool
-    """The host is to be a member of the cluster."""
+    """Whether the host is to be a node of the cluster."""
     pinned: bool = False
-    """An earlier operation has pinned a snapshot that is not restored yet."""
+    """Whether an earlier operation has pinned a configuration backup that is not restored yet."""
     owed: frozenset[str] = frozenset()
-    """The steps that resolve the host's leftovers."""
+    """The names of the host's unfinished steps that this operation may take up."""
     done: frozenset[str] = frozenset()
     """The steps that have succeeded since the host's last installation was planned."""
 
     @property
     def is_member(self) -> bool:
+        """Whether the host is a node of the cluster when the operation starts."""
         return self.options.member is not None
 
 
@@ -34,45 +35,60 @@ SituationOf = Callable[[Host, OperationOptions], Situation]
 
 @frozen
 class Undo:
+    """How a step is undone after its operation has failed or was cancelled."""
+
     do: Callable[[Context], Awaitable[str | None]]
     """Checks what is still possible, and returns what it had to leave. It must be safe to repeat."""
     seconds: float
+    """Its time limit."""
     always: bool = False
-    """It also runs if its step has not started, after all others."""
+    """Whether it also runs if its step has not started. It then runs after all others."""
     is_harmless: bool = False
-    """It changes none of the owner's machines, so a provd that is outdated or locked out also runs it."""
+    """Whether it changes none of the owner's machines, so that an outdated or locked-out provd also runs it.
+    """
     if_skipped: Callable[[Context], str] = lambda _: ""
-    """What stays if provd may not run it, unless a leftover says that."""
+    """Returns what stays if provd may not run it, unless an unfinished step says that."""
 
 
 @frozen(kw_only=True)
 class Step:
+    """One unit of work of an operation, whose start and outcome are saved."""
+
     name: str
-    """It is stored, so it never changes."""
+    """The identifier of the step. It is stored, so it never changes."""
     title: str
     do: Callable[[Context], Awaitable[str | None]]
-    """Returns what it did. It must be safe to repeat, because provd can stop at any point.
+    """Does the work, and returns what it did. It must be safe to repeat, because provd can stop at any point.
 
-    After `Incomplete` the operation continues, and the step becomes a leftover. Other errors end it.
+    After `Incomplete` the operation continues, and the step stays unfinished. Other errors end the operation.
     """
     when: Callable[[Situation], bool] = lambda _: True
+    """Whether the step is planned when the operation starts."""
     undo: Undo | None = None
     on_cancel: Callable[[Context], Iterable[str]] = lambda _: ()
-    """The sentences for the cancel dialog: what is undone, and what stays."""
+    """Returns the sentences for the cancel dialog: what is undone, and what stays."""
     keeps_login: bool = False
-    """`context.run` uses a kept login, also that of the step before. Not for a step that restarts the host,
-    or changes its network or its SSH server: only a new login proves that those work."""
-    erases: bool = False
-    """Until it has ended, the operation can still erase disks."""
-    is_irreversible: bool = False
-    """It begins, or lets a machine begin, what cannot be undone. A recovery copy precedes it, and it
-    uses no earlier SSH login."""
-    prevents_retry: bool = False
-    """An operation that fails in it cannot be retried from the join, because a retry does not repeat it."""
-    restores: bool = False
-    """While it is a leftover, the host is only half restored, and its snapshot stays pinned."""
-    commits: Reason | None = None
-    """After it, the operation counts as done, releases the membership lock and undoes nothing.
+    """Whether `context.run` uses a kept SSH login, also that of the step before.
 
-    This is its result if a later step is broken off.
+    It is not for a step that reboots the host, or changes its network or its SSH server: only a new login
+    proves that those work.
+    """
+    erases: bool = False
+    """Whether the operation can still erase disks until this step has ended."""
+    is_irreversible: bool = False
+    """Whether it begins, or lets a machine begin, what cannot be undone.
+
+    A backup of provd precedes it, and it uses no earlier SSH login.
+    """
+    prevents_retry: bool = False
+    """Whether an operation that fails in this step cannot be retried, because a retry does not repeat it."""
+    restores: bool = False
+    """Whether the host is only half restored while this step is unfinished.
+
+    Its configuration backup stays pinned for that time.
+    """
+    commits: Reason | None = None
+    """If set, the operation counts as done after this step, releases the membership lock and undoes nothing.
+
+    The value is its result if a later step is broken off.
     """

@@ -1,4 +1,4 @@
-"""When provd stops to track what an operation has left behind."""
+"""Lists and dismisses the unfinished steps of a host, and unpins its configuration backup after them."""
 
 from collections.abc import Iterable
 
@@ -15,7 +15,10 @@ from provd.store.host_os import config_backup
 
 
 def unpin_if_restored(registry: Registry, db: Db, host_id: HostId) -> None:
-    """Let the next snapshot count, if the host works and has got everything back."""
+    """Unpin the host's configuration backup if the host works and no restoring step is unfinished.
+
+    Its next configuration backup then counts.
+    """
     works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
     if works and not registry.restoring_steps & unfinished_steps.steps(db, host_id):
         config_backup.unpin(db, host_id)
@@ -29,20 +32,23 @@ def list_not_done(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> None:
 
 
 def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: str) -> None:
-    """An operator has resolved a leftover, or accepts it. Raises `Conflict` and `NotFound`."""
+    """Remove an unfinished step that an operator has resolved or accepts, and log that.
+
+    Raises `Conflict` if the host is busy, and `NotFound` if it has no such step.
+    """
     host = hosts.get(change.db, host_id)
-    # An operation can wait for the owner to give up a copy that is set aside.
+    # An operation can wait for the owner to discard a protected volume.
     if (busy := operations.busy(change.db, host)) is not None and not unfinished_steps.is_paused_replication(
         step
     ):
         raise Conflict(busy)
-    found = {one.step: one.message for one in unfinished_steps.of(change.db, host_id)}
-    if step not in found:
+    messages = {unfinished.step: unfinished.message for unfinished in unfinished_steps.of(change.db, host_id)}
+    if step not in messages:
         raise NotFound(
-            f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(found) or 'none'}"
+            f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(messages) or 'none'}"
         )
     unfinished_steps.dismiss(change.db, host_id, step)
-    if busy is None:  # A running operation still needs the snapshot that it has pinned.
+    if busy is None:  # A running operation still needs the configuration backup that it has pinned.
         unpin_if_restored(registry, change.db, host_id)
-    message = f"{by} dismissed an unfinished step: {found[step]}"
+    message = f"{by} dismissed an unfinished step: {messages[step]}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

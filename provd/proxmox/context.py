@@ -20,6 +20,8 @@ from provd.store.host_os.profile_steps import ProfileStep
 
 @frozen(kw_only=True)
 class OperationContext:
+    """An operation with its host, its stored records, and its activity log."""
+
     fleet: Fleet = field(repr=False)
     operation: Operation
     password: Secret | None = None
@@ -29,6 +31,7 @@ class OperationContext:
 
     @node.default
     def _node(self) -> str:
+        """Read the host's name in the cluster, as the default of `node`."""
         operation = self.operation
         return self.store.read(lambda db: departures.name_in_cluster(db, operation.id, operation.hostname))
 
@@ -38,7 +41,7 @@ class OperationContext:
 
     @property
     def host(self) -> Host:
-        """As it is now."""
+        """The operation's host, as it is in the database now."""
         return self.fleet.host(self.operation.host_id)
 
     @property
@@ -48,7 +51,10 @@ class OperationContext:
 
     @property
     def snapshot(self) -> ConfigBackup | None:
-        """The one to restore: the pinned one. An operation that installs nothing can also use the latest."""
+        """The configuration backup to restore, which is the pinned one, or None.
+
+        An operation that installs nothing (a profile or a repair) uses the latest one if none is pinned.
+        """
         pinned = self.store.read(lambda db: config_backup.pinned(db, self.host_id))
         if pinned is None and self.operation.kind in (Kind.PROFILE, Kind.REPAIR):
             return self.store.read(lambda db: config_backup.latest(db, self.host_id))
@@ -56,34 +62,42 @@ class OperationContext:
 
     @property
     def membership(self) -> Membership:
-        """The entry that the host had in the cluster, also before failed attempts."""
-        snapshot = self.snapshot
-        return snapshot.facts.membership if snapshot is not None else Membership()
+        """The entry that the host had in the cluster, also before failed attempts.
+
+        It comes from the configuration backup, and is empty without one.
+        """
+        backup = self.snapshot
+        return backup.facts.membership if backup is not None else Membership()
 
     @property
     def departure(self) -> Departure | None:
-        """The host's former cluster membership, and how far it has left it now. None: it was no member."""
+        """The host's former cluster membership, and how far it has left by now. None if it was not a node."""
         return self.store.read(lambda db: departures.of(db, self.operation.id))
 
     @property
     def must_leave(self) -> bool:
-        """Whether the host is still a cluster member that this operation removes."""
+        """Whether the host was a node of the cluster when the operation began, and has not left it yet."""
         departure = self.departure
         return departure is not None and departure.stage is not Stage.LEFT
 
     @property
     def has_left(self) -> bool:
+        """Whether the host was a node of the cluster when the operation began, and has left it since."""
         return self.departure is not None and not self.must_leave
 
     @property
     def was_paused(self) -> bool:
-        """Then its record may lack what has happened since. Before 0.7.0, a restore logged no pause."""
+        """Whether the operation is or was paused, so that its record may lack what has happened since.
+
+        Before 0.7.0, a restore logged no pause.
+        """
         events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
         is_logged = self.store.read(lambda db: activity.has_in(db, self.operation.id, events))
         return is_logged or bool(self.operation.paused)
 
     @property
     def safeguards(self) -> Safeguards:
+        """The safeguards that were stored for this operation, like whether its node runs Ceph."""
         return self.store.read(lambda db: safeguards.of(db, self.operation.id))
 
     @property
@@ -92,7 +106,7 @@ class OperationContext:
         return self.store.read(lambda db: profile_steps.of(db, self.operation.id))
 
     def activity(self, event: Event, message: str, level: Level = Level.INFO) -> NewActivity:
-        """A line for the operation's activity log."""
+        """Build a line for the operation's activity log, without writing it."""
         return NewActivity(
             event=event,
             message=message,

@@ -13,6 +13,8 @@ from provd.system.keys import Seal
 
 @frozen(kw_only=True, eq=False)
 class CoreParts:
+    """The configuration, the database and the other basics from which each package builds its parts."""
+
     config: Config
     environ: Mapping[str, str] = field(repr=False)
     server_types: ServerTypes

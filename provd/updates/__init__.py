@@ -1,1 +1,6 @@
-"""Updates of running members: what apt plans, the installation, and the restart."""
+"""Updates and reboots running nodes, puts them into maintenance, and runs rollouts and their schedule.
+
+Running apt is in `provd.host_os.apt`, moving guests is in `provd.cluster.drain`, and the rebuild that a
+rollout can start is in `provd.provisioning.rebuild`. The models are in `provd.domain.updates`, and the SQL is
+in `provd.store.updates`.
+"""

@@ -1,4 +1,4 @@
-"""The nodes that get no updates. Those with the same cause share a concern."""
+"""The alerts about nodes that get no updates. Nodes with the same cause share one alert."""
 
 import re
 from collections import defaultdict
@@ -20,14 +20,21 @@ PATIENCE: Mapping[Obstacle, timedelta] = {
     Obstacle.REPOSITORY: timedelta(hours=36),
     Obstacle.APT: timedelta(hours=1),
 }
-"""A mirror can be down for a day, and apt reports errors while the owner installs something."""
+"""How long each obstacle to updates may last before it raises an alert.
+
+A mirror can be down for a day, and apt reports errors while the owner installs something.
+"""
 PATIENCE_IF_WORSE = timedelta(hours=13)
-"""provd asks three times meanwhile."""
+"""The grace period for an alert that has become worse. provd asks the node three times meanwhile."""
 
 _REPOSITORY = re.compile(r"https?://[^\s']+?(?=/dists/|[\s']|$)")
 
 
 def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    """Yield an alert for each obstacle that has kept a node from its updates for too long.
+
+    It also yields `Unseen` if a node's obstacle is unknown or still too recent, so that no alert ends.
+    """
     nodes: defaultdict[Obstacle, dict[str, Updates]] = defaultdict(dict)
     lasting, is_hidden = set(), False
     for report in reports:
@@ -39,44 +46,58 @@ def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
         nodes[obstacle][report.name] = last.updates
         if last.hindered_for >= PATIENCE[obstacle]:
             lasting.add(obstacle)
-    yield from (_no_updates(obstacle, nodes[obstacle]) for obstacle in sorted(lasting))
-    # A silent node or an outage of its network hides an earlier obstacle, and solves none.
+    yield from (_obstacle_alert(obstacle, nodes[obstacle]) for obstacle in sorted(lasting))
+    # A node that does not answer, or an outage of its network, hides an earlier obstacle but does not solve
+    # it.
     if is_hidden or nodes.keys() - lasting:
         yield Unseen(name="no_updates")
 
 
-def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
-    worst, found = max(nodes.items(), key=lambda one: len(_failing(one[1])))
-    checks = [check_obstacle(worst, found)]
-    if found.repository_errors and found.apt_errors:
-        checks.append(check_obstacle(worst, evolve(found, repository_errors=())))
+def _obstacle_alert(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
+    """Build the alert that this obstacle keeps these nodes from updates.
+
+    Its details and advice are those of the node with the most failing sources.
+    """
+    worst, updates = max(nodes.items(), key=lambda entry: len(_failing_sources(entry[1])))
+    checks = [check_obstacle(worst, updates)]
+    if updates.repository_errors and updates.apt_errors:
+        checks.append(check_obstacle(worst, evolve(updates, repository_errors=())))
+    details = " ".join(check.message for check in checks)
     return Alert(
         name="no_updates",
         subject=obstacle,
-        message=f"{listed(list(nodes))} cannot get all updates. {' '.join(one.message for one in checks)}",
+        message=f"{listed(list(nodes))} cannot get all updates. {details}",
         action=Action(
             label="Check for updates",
             href="/updates",
             command="provd cluster updates --refresh",
-            advice=" ".join(one.advice for one in checks),
+            advice=" ".join(check.advice for check in checks),
         ),
-        facts=frozenset(nodes) | {f"{name} {part}" for name, one in nodes.items() for part in _failing(one)},
+        facts=frozenset(nodes)
+        | {f"{name} {part}" for name, state in nodes.items() for part in _failing_sources(state)},
         can_accept=True,
         grace=timedelta(hours=1),
         grace_if_worse=PATIENCE_IF_WORSE,
     )
 
 
-def _failing(found: Updates) -> set[str]:
-    """Whoever accepts one dead repository still has to hear of the next."""
-    repositories = {url for error in found.repository_errors for url in _REPOSITORY.findall(error)}
-    return repositories | ({"apt"} if found.apt_errors else set())
+def _failing_sources(updates: Updates) -> set[str]:
+    """Return the URLs of the repositories that fail, plus `apt` if apt itself reports errors.
+
+    They are the facts of the alert: an owner who accepts one dead repository still has to hear of the next.
+    """
+    repositories = {url for error in updates.repository_errors for url in _REPOSITORY.findall(error)}
+    return repositories | ({"apt"} if updates.apt_errors else set())
 
 
 def of_support(reports: Collection[NodeReport], at: datetime) -> Iterator[Finding]:
-    supports = {one.name: support_of(one.reading.release) for one in reports}
+    """Yield an alert for each Proxmox VE release on the nodes whose support has ended by `at`.
+
+    A release whose announced end is still ahead yields `Unseen`.
+    """
+    supports = {report.name: support_of(report.reading.release) for report in reports}
     for support in dict.fromkeys(filter(None, supports.values())):
-        names = [name for name, one in supports.items() if one == support]
+        names = [name for name, other in supports.items() if other == support]
         if support.has_ended(at):
             yield Alert(
                 name="support",

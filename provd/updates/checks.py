@@ -1,4 +1,4 @@
-"""The checks before an update, a restart or a maintenance. None erases anything, and none can be forced."""
+"""The checks before an update, a reboot or a maintenance. None erases anything, and none can be forced."""
 
 from collections.abc import Sequence
 
@@ -41,20 +41,26 @@ class GuestChoice:
 
 @frozen(kw_only=True)
 class CheckedNode:
+    """The result of checking a node, with the facts, updates and choices on which it is based."""
+
     report: PreflightReport
     facts: Facts
     updates: Updates
-    """Empty if the member did not answer."""
+    """What the node reports as pending. Empty if it did not answer."""
     choice: GuestChoice
     unpins: bool = False
-    """`updates` is what the member would report without its pin."""
+    """Whether the kernel pin is to be removed. `updates` is then what the node would report without it."""
 
     @property
     def drains(self) -> bool:
-        """Nothing moves the guests of the only member, or of one that is in maintenance."""
+        """Whether the guests must move to other nodes first.
+
+        Not so for the only node, or one in maintenance.
+        """
         return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
 
     def restart(self, *, is_updated: bool) -> StopRequest:
+        """Return the request for the ok-to-stop checks of a reboot, with the choices for the guests."""
         return StopRequest(
             purpose=Purpose.RESTART,
             guests=Guests.chosen(move=self.drains, restart=self.choice.restart_guests),
@@ -65,73 +71,101 @@ class CheckedNode:
 
 @frozen(eq=False)
 class NodeChecks:
+    """Checks whether a node can be updated, rebooted, put into maintenance or returned to service."""
+
     preflight: Preflight
     pending: PendingUpdates
 
     async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedNode:
-        """Downloads the package lists. Raises `NotFound`."""
-        found = await self._ask(host_id, "updated", choice, refresh=True)
-        if found.report.blockers:
-            return found
-        name, why = found.facts.name, found.updates.restart_expected
-        checks = [*check_updates(name, found.updates), *self.pending.check_kernel(name, found.updates)]
+        """Check whether the node can be updated, and say whether it will reboot.
+
+        With `restart`, a reboot that is expected is checked too. It downloads the package lists on the node.
+        Raises `NotFound` for an unknown host.
+        """
+        checked = await self._check_and_read_updates(host_id, "updated", choice, refresh=True)
+        if checked.report.blockers:
+            return checked
+        name, why = checked.facts.name, checked.updates.restart_expected
+        checks = [*check_updates(name, checked.updates), *self.pending.check_kernel(name, checked.updates)]
         if why and restart:
             checks.append(ok("restart", f"provd restarts {name}, because {why}."))
-            return await self._restart(_with(found, checks), WITHOUT_RESTART, is_updated=True)
+            return await self._add_reboot_checks(
+                _with_checks(checked, checks), WITHOUT_RESTART, is_updated=True
+            )
         if why:
             checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
-        elif found.updates.packages and restart:
-            found = evolve(found, report=evolve(found.report, outlook=Outlook(may_restart=True)))
+        elif checked.updates.packages and restart:
+            checked = evolve(checked, report=evolve(checked.report, outlook=Outlook(may_restart=True)))
             checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
             checks += filter(
-                None, [unexpected_restart(found.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
+                None, [unexpected_restart(checked.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
             )
-        elif found.updates.packages:
+        elif checked.updates.packages:
             checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
-        return _with(found, checks)
+        return _with_checks(checked, checks)
 
     async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedNode:
-        """Raises `NotFound`."""
-        found = await self._ask(host_id, "restarted", choice, refresh=False)
-        if unpin and not found.report.blockers:
-            found = _without_pin(found)
-        found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
-        if found.updates.is_unfinished:
-            message = f"dpkg has not finished an installation on {found.facts.name}."
-            found = _with(found, [impossible("packages", message, advice=apt_advice(found.updates))])
-        return found if found.report.blockers else await self._restart(found)
+        """Check whether the node can reboot: its kernel, unfinished packages, and whether it is ok to stop.
+
+        With `unpin`, it checks the reboot as if the kernel were not pinned. Raises `NotFound` for an unknown
+        host.
+        """
+        checked = await self._check_and_read_updates(host_id, "restarted", choice, refresh=False)
+        if unpin and not checked.report.blockers:
+            checked = _without_pin(checked)
+        checked = _with_checks(
+            checked, self.pending.check_kernel(checked.facts.name, evolve(checked.updates, packages=()))
+        )
+        if checked.updates.is_unfinished:
+            message = f"dpkg has not finished an installation on {checked.facts.name}."
+            checked = _with_checks(
+                checked, [impossible("packages", message, advice=apt_advice(checked.updates))]
+            )
+        return checked if checked.report.blockers else await self._add_reboot_checks(checked)
 
     async def restart_now(
         self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
     ) -> PreflightReport:
-        """For the running operation."""
+        """Check for a running operation whether its node can reboot now, and return the report.
+
+        The operation itself does not count as a blocker, and the node is not asked for its `updates` again.
+        """
         facts = evolve(await self.preflight.collect_node(host_id), busy=None)
-        found = _checked(facts, "restarted", updates, choice)
+        checked = _with_basic_checks(facts, "restarted", updates, choice)
         if unpin:
-            found = _without_pin(found)
-        return (found if found.report.blockers else await self._restart(found)).report
+            checked = _without_pin(checked)
+        return (checked if checked.report.blockers else await self._add_reboot_checks(checked)).report
 
     async def preview(self, host_id: HostId) -> GuestPlan | str:
-        """The plan of an update that may restart and shut down guests, or why there is none. Only reads."""
+        """Return what a reboot for an update would do to the node's guests, or a text why that is unknown.
+
+        It assumes that guests may be restarted and shut down, and changes nothing.
+        """
         choice = GuestChoice(restart_guests=True, shut_down_guests=True)
-        found = _checked(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
-        if found.report.blockers:
-            return found.report.blockers[0].message
-        stop_request = found.restart(is_updated=True)
-        facts = await self.preflight.stop_facts_reader.add_to(found.facts, stop_request)
+        checked = _with_basic_checks(await self.preflight.collect_node(host_id), "updated", Updates(), choice)
+        if checked.report.blockers:
+            return checked.report.blockers[0].message
+        stop_request = checked.restart(is_updated=True)
+        facts = await self.preflight.stop_facts_reader.add_to(checked.facts, stop_request)
         if not facts.knows_guests:
             return "The cluster did not list them."
-        unread = [one for one in (facts.migrations, facts.configs, facts.view) if isinstance(one, str)]
+        unread = [part for part in (facts.migrations, facts.configs, facts.view) if isinstance(part, str)]
         return f"provd could not read them: {unread[0]}." if unread else plan_guests(stop_request, facts)
 
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedNode:
+        """Check whether the node can go into maintenance, with all its guests moved away.
+
+        It starts nothing.
+        """
         choice = GuestChoice(restart_guests=restart_guests)
-        found = await self._ask(host_id, "put into maintenance", choice, refresh=False)
-        facts = found.facts
+        checked = await self._check_and_read_updates(host_id, "put into maintenance", choice, refresh=False)
+        facts = checked.facts
         if facts.name in facts.away.in_maintenance:
-            return _with(found, [impossible("maintenance", f"{facts.name} is in maintenance already.")])
-        if found.report.blockers:
-            return found
+            return _with_checks(
+                checked, [impossible("maintenance", f"{facts.name} is in maintenance already.")]
+            )
+        if checked.report.blockers:
+            return checked
         stop_request = StopRequest(
             purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests)
         )
@@ -142,42 +176,58 @@ class NodeChecks:
             checks.append(warning("provd", f"{facts.own_guest}. It migrates to another node first."))
         if runs_provd(facts.host):
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
-        return _with(found, checks)
+        return _with_checks(checked, checks)
 
     async def end_maintenance(self, host_id: HostId) -> CheckedNode:
-        found = await self._ask(host_id, "returned to service", GuestChoice(), refresh=False)
-        name = found.facts.name
-        if found.facts.in_maintenance or name in found.facts.away.closed:
-            return found
-        return _with(found, [impossible("maintenance", f"{name} is not in maintenance.")])
+        """Check whether the node can return to service from a maintenance. It starts nothing."""
+        checked = await self._check_and_read_updates(
+            host_id, "returned to service", GuestChoice(), refresh=False
+        )
+        name = checked.facts.name
+        if checked.facts.in_maintenance or name in checked.facts.away.closed:
+            return checked
+        return _with_checks(checked, [impossible("maintenance", f"{name} is not in maintenance.")])
 
-    async def _ask(
+    async def _check_and_read_updates(
         self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
     ) -> CheckedNode:
+        """Check that the host is a running node, and then read its pending updates over a new SSH login.
+
+        A failure is a check in the report. `participle` names the action in messages, like `updated`. With
+        `refresh`, the node downloads its package lists first.
+        """
         self.pending.admin.forget_logins()
-        found = _checked(await self.preflight.collect_node(host_id), participle, Updates(), choice)
-        facts = found.facts
-        if found.report.blockers:
-            return found
+        checked = _with_basic_checks(
+            await self.preflight.collect_node(host_id), participle, Updates(), choice
+        )
+        facts = checked.facts
+        if checked.report.blockers:
+            return checked
         updates = await self.pending.ask(facts.host, refresh=refresh)
         if isinstance(updates, Updates):
-            return evolve(found, updates=updates)
+            return evolve(checked, updates=updates)
         advice = f"Make sure that provd can log in to {facts.name} over SSH: `provd cluster check`."
-        return _with(found, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)])
+        return _with_checks(
+            checked, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)]
+        )
 
-    async def _restart(
-        self, found: CheckedNode, alternative: str = "", *, is_updated: bool = False
+    async def _add_reboot_checks(
+        self, checked: CheckedNode, alternative: str = "", *, is_updated: bool = False
     ) -> CheckedNode:
-        """`alternative` is added to the advice of each check that blocks."""
-        stop_request, boot = found.restart(is_updated=is_updated), list[Check]()
+        """Return `checked` with the checks of a reboot added, and with what it would do to the guests.
 
-        async def look_at_boot() -> None:
-            kernel = found.updates.next_kernel if found.unpins else ""
-            boot.extend(await self._next_boot(found.facts.name, kernel))
+        They cover whether the node is ok to stop, its next boot, and provd's own guest. `alternative` is
+        added to the advice of each check that blocks.
+        """
+        stop_request, boot = checked.restart(is_updated=is_updated), list[Check]()
+
+        async def check_boot() -> None:
+            kernel = checked.updates.next_kernel if checked.unpins else ""
+            boot.extend(await self._check_next_boot(checked.facts.name, kernel))
 
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(look_at_boot)
-            facts = await self.preflight.stop_facts_reader.add_to(found.facts, stop_request)
+            nursery.start_soon(check_boot)
+            facts = await self.preflight.stop_facts_reader.add_to(checked.facts, stop_request)
         plan = plan_guests(stop_request, facts)
         own = self.pending.connection.own_guest.last
         checks = [*conditions.check(stop_request, facts), *boot, *check_provd(facts, plan, own)]
@@ -186,15 +236,20 @@ class NodeChecks:
             moved_with_restart=tuple(plan.restarted),
             shut_down=tuple(plan.shut_down),
         )
-        return _with(
-            evolve(found, report=evolve(found.report, outlook=outlook)),
+        return _with_checks(
+            evolve(checked, report=evolve(checked.report, outlook=outlook)),
             [
-                evolve(one, advice=f"{one.advice} {alternative}".strip()) if one.blocks else one
-                for one in checks
+                evolve(check, advice=f"{check.advice} {alternative}".strip()) if check.blocks else check
+                for check in checks
             ],
         )
 
-    async def _next_boot(self, name: str, kernel: str) -> list[Check]:
+    async def _check_next_boot(self, name: str, kernel: str) -> list[Check]:
+        """Read over SSH what the node's next boot needs, and return the checks of that.
+
+        `kernel` is the kernel to check, or empty for the one that boots by default. If the node does not
+        answer, the result is one check with an unknown result.
+        """
         why = f"no response within {duration(READ_SECONDS)}"
         with trio.move_on_after(READ_SECONDS):
             try:
@@ -209,20 +264,25 @@ class NodeChecks:
         ]
 
 
-def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedNode:
+def _with_basic_checks(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedNode:
+    """Begin a report with the basic checks: the host is a running node, and HA maintenance was read."""
     report = PreflightReport(
         host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
     )
     checks = [running_member(facts), *filter(None, [unread_maintenance(facts)])]
-    return _with(CheckedNode(report=report, facts=facts, updates=updates, choice=choice), checks)
+    return _with_checks(CheckedNode(report=report, facts=facts, updates=updates, choice=choice), checks)
 
 
-def _without_pin(found: CheckedNode) -> CheckedNode:
-    check = check_unpin(found.facts.name, found.updates)
-    return _with(evolve(found, updates=found.updates.unpinned, unpins=found.updates.can_unpin), [check])
+def _without_pin(checked: CheckedNode) -> CheckedNode:
+    """Return `checked` as if its kernel were not pinned, with the check whether the pin can be removed."""
+    check = check_unpin(checked.facts.name, checked.updates)
+    return _with_checks(
+        evolve(checked, updates=checked.updates.unpinned, unpins=checked.updates.can_unpin), [check]
+    )
 
 
 def running_member(facts: Facts) -> Check:
+    """Check that the host is not busy, and is an online node of a cluster with quorum and an SSH key."""
     name = facts.name
     if facts.busy is not None:
         return impossible("member", f"{facts.busy}.")
@@ -246,6 +306,7 @@ def running_member(facts: Facts) -> Check:
     return ok("member", f"{name} is an online node of the cluster.")
 
 
-def _with(found: CheckedNode, checks: Sequence[Check]) -> CheckedNode:
-    final = (evolve(one, final=one.blocks) for one in checks)
-    return evolve(found, report=evolve(found.report, checks=(*found.report.checks, *final)))
+def _with_checks(checked: CheckedNode, checks: Sequence[Check]) -> CheckedNode:
+    """Return `checked` with these checks added to its report. Those that block cannot be forced."""
+    final = (evolve(check, final=check.blocks) for check in checks)
+    return evolve(checked, report=evolve(checked.report, checks=(*checked.report.checks, *final)))

@@ -11,7 +11,11 @@ NAME = "failed kernel"
 def check_kernel(
     name: str, found: Updates, failed: Mapping[str, str], *, unattended: bool = False
 ) -> list[Check]:
-    """`failed` has a node for each such kernel. An operator may try it again, but a schedule may not."""
+    """Return a check if the node would boot a new kernel that has failed on a node before, or else none.
+
+    `failed` maps each such kernel to a node on which it failed. The check is a warning, because an operator
+    may try the kernel again. With `unattended` it blocks, because a schedule may not.
+    """
     kernel = found.expected_kernel
     if kernel == found.kernel or kernel not in failed:
         return []

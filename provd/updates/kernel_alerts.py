@@ -1,4 +1,4 @@
-"""The concerns about kernels: a pin holds a newer one back, or old ones pile up."""
+"""The alerts about kernels: a pin holds a newer one back, or old ones pile up."""
 
 from collections.abc import Iterator, Mapping
 
@@ -18,17 +18,26 @@ from provd.store.updates import pending
 
 PINNED, OLD = "pinned_kernel", "old_kernels"
 MANY = 5
+"""The number of old kernels that raises an alert even if the space is not tight yet."""
 ROOM = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}
-"""The bytes for two more kernels, so that the advice comes before an update is refused."""
+"""The free bytes per path for two more kernels, so that the advice comes before an update is refused."""
 AMPLE = {path: 5 * room for path, room in ROOM.items()}
-"""With so much room, even many old kernels do no harm. Most nodes that have run for a year have them."""
+"""The free bytes per path with which even many old kernels do no harm.
+
+Most nodes that have run for a year have many.
+"""
 
 
 def of_kernels(db: Db) -> tuple[Finding, ...]:
+    """Return the alerts about pinned and old kernels of all nodes, from their stored update reports."""
     return tuple(_findings(db))
 
 
 def _findings(db: Db) -> Iterator[Finding]:
+    """Yield the alerts about pinned and old kernels of each node that is registered as a host.
+
+    A node that has no usable update report, or is in an operation, yields `Unseen` instead.
+    """
     for state, host in states(db, node_readings.everyone(db)).values():
         if host is None:
             continue
@@ -43,7 +52,10 @@ def _findings(db: Db) -> Iterator[Finding]:
 
 
 def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
-    """Only the first kernel after a failed one is news: an accepted pin is meant to hold the others back."""
+    """Build the alert that a pin keeps the host from a newer kernel, with the action that resolves it.
+
+    Only the first kernel after a failed one notifies again: an accepted pin is meant to hold the others back.
+    """
     facts = {pin.kernel}
     if pin.newer not in failed:
         own = (kernel for kernel, node in failed.items() if node == host.hostname)
@@ -65,9 +77,10 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Alert:
 
 
 def of_old_kernels(host: Host, found: Updates) -> Iterator[Alert]:
+    """Yield an alert if the host has old kernels and little free space, or many and no ample space."""
     count = len(found.old_kernels)
-    tight = [one for one in found.space if one.free < ROOM.get(one.path, 0)]
-    if count < (1 if tight else MANY) or all(one.free >= AMPLE.get(one.path, 0) for one in found.space):
+    tight = [space for space in found.space if space.free < ROOM.get(space.path, 0)]
+    if count < (1 if tight else MANY) or all(space.free >= AMPLE.get(space.path, 0) for space in found.space):
         return
     room = f", and only {size(tight[0].free)} free in {tight[0].path}" if tight else ""
     advice = "Each update by provd removes old kernels, also without a restart."
@@ -79,6 +92,6 @@ def of_old_kernels(host: Host, found: Updates) -> Iterator[Alert]:
         message=f"{host.hostname} has {counted(count, 'old kernel')} that it does not need{room}.",
         action=host_action(host, "Update…", "update --no-restart", "#update", advice),
         host=host,
-        facts=frozenset(one.path for one in tight),
+        facts=frozenset(space.path for space in tight),
         can_accept=True,
     )

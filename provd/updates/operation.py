@@ -1,4 +1,4 @@
-"""The update or restart of a running member, and the start and end of a maintenance."""
+"""Defines the operations that update or reboot a running node, and that start and end a maintenance."""
 
 from attrs import evolve
 
@@ -25,12 +25,16 @@ STARTED = {
     Kind.MAINTENANCE: Event.MAINTENANCE_REQUESTED,
     Kind.RETURN: Event.MAINTENANCE_END_REQUESTED,
 }
+"""The event that logs the start of each kind of operation."""
 
 
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: UpdateOptions
 ) -> None:
-    """The departure stays at its first stage, because the member never leaves."""
+    """Store the node's cluster entry, safeguards and options for a new operation, and log its start.
+
+    The departure stays at its first stage, because the node never leaves the cluster.
+    """
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
@@ -47,26 +51,41 @@ def _start(
 
 
 def _if_restarted(*steps: Step) -> list[Step]:
-    """`EXPECT_RESTART` and `DECIDE_RESTART` add them."""
+    """Return copies of the steps that are not planned at the start, because only a reboot needs them.
+
+    `EXPECT_RESTART` and `DECIDE_RESTART` add them to the plan.
+    """
     return [evolve(step, when=lambda _: False) for step in steps]
 
 
 def _if_unfinished(step: Step) -> Step:
-    """A member that an operator has put into maintenance stays there."""
-    return evolve(step, when=lambda it: it.options.drain and step.name in it.owed)
+    """Return a copy of the step that is planned only if the host has it as an unfinished step.
+
+    The operation must also have the option `drain`, so a node that an operator has put into maintenance stays
+    there.
+    """
+    return evolve(step, when=lambda situation: situation.options.drain and step.name in situation.owed)
 
 
 def _always_if_unfinished(step: Step) -> Step:
-    return evolve(step, when=lambda it: step.name in it.owed)
+    """Return a copy of the step that is planned if the host has it as unfinished, even in maintenance."""
+    return evolve(step, when=lambda situation: step.name in situation.owed)
 
 
-def _was_drained(it: Situation) -> bool:
-    """The move of the only node involves no HA maintenance."""
-    return guests.END_MAINTENANCE.name in it.owed or not end_move.GO_BACK.when(it)
+def _was_drained(situation: Situation) -> bool:
+    """Whether a return to service has to end the node's HA maintenance.
+
+    It has to, unless it only calls off a move to new hardware that has left no such unfinished step: the move
+    of the only node involves no HA maintenance.
+    """
+    return guests.END_MAINTENANCE.name in situation.owed or not end_move.GO_BACK.when(situation)
 
 
-_EMPTYING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
-"""They precede apt if a restart is expected, and follow it if one turns out to be due."""
+_DRAINING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, prepare.MOVE_RUNNING_GUESTS)
+"""The steps that take the guests off the node.
+
+They precede apt if a reboot is expected, and follow it if one turns out to be due.
+"""
 
 _RESTARTING = (
     Phase(
@@ -94,6 +113,7 @@ _RESTARTING = (
         ],
     ),
 )
+"""The phases that an update and a reboot share: prepare, reboot, and return to service."""
 
 UPDATE = Definition(
     phases=[
@@ -106,7 +126,7 @@ UPDATE = Definition(
                 packages.DOWNLOAD_UPDATES,
                 result.NOTE_STATE,
                 restart.EXPECT_RESTART,
-                *_EMPTYING,
+                *_DRAINING,
                 packages.INSTALL_UPDATES,
                 restart.DECIDE_RESTART,
             ],
@@ -123,7 +143,7 @@ RESTART = Definition(
         Phase(
             "check",
             "Take the guests off the node",
-            [prepare.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *_EMPTYING],
+            [prepare.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *_DRAINING],
         ),
         *_RESTARTING,
     ],
@@ -165,7 +185,7 @@ RETURN = Definition(
                 end_move.GO_BACK,
                 *restore.STEPS,
                 _if_unfinished(guests.RETURN_GUESTS),
-                evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
+                evolve(ceph.WAIT_FOR_CEPH, when=lambda situation: situation.options.safeguards.ceph),
             ],
         )
     ],

@@ -34,6 +34,7 @@ class UpdateParts:
         baremetal: BaremetalParts,
         provisioning: ProvisioningParts,
     ) -> "UpdateParts":
+        """Create the objects for updates, reboots and rollouts, and make `NodeChecks` available to steps."""
         fleet, connection = core.fleet, proxmox.connection
         pending = PendingUpdates(fleet, proxmox.admin, connection)
         checks = NodeChecks(provisioning.preflight, pending)

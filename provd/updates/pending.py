@@ -1,4 +1,4 @@
-"""Asks members for their pending updates, and keeps the answers for the pages."""
+"""Asks nodes for their pending updates, and stores the answers for the pages."""
 
 from collections.abc import Iterable
 from contextlib import suppress
@@ -29,16 +29,19 @@ from provd.updates.failed_kernels import check_kernel
 from provd.updates.result.complete_later import complete_results
 
 LOOK_SECONDS = 120.0
-"""Pause between two searches for members that are due."""
+"""The pause between two searches for nodes that are due for a check."""
 AGAIN_AFTER_FAILURE = timedelta(minutes=30)
+"""How soon a node that did not answer is asked again."""
 AT_ONCE = 4
+"""How many nodes are asked at the same time."""
 BEGIN_SECONDS = 20.0
+"""The time limit for starting the download of packages on a node."""
 
 UPDATES = BackgroundJob(
     name="updates",
     done="learned which updates {subject} needs",
     every=timedelta(hours=6),
-    retry=timedelta(hours=6),  # This spares a failing repository. A silent member is asked sooner.
+    retry=timedelta(hours=6),  # This spares a failing repository. A silent node is asked sooner.
     overdue_after=timedelta(days=2),
     of_nodes=True,
     covered_by=("no_updates",),
@@ -51,12 +54,15 @@ UPDATES = BackgroundJob(
 
 @frozen(eq=False)
 class PendingUpdates:
+    """Reads and stores the pending updates of nodes, on request and as a background job."""
+
     fleet: Fleet
     admin: ClusterAdmin
     connection: ClusterConnection
     _limit: trio.CapacityLimiter = field(init=False, factory=lambda: trio.CapacityLimiter(AT_ONCE))
 
     def __attrs_post_init__(self) -> None:
+        """Register the background job that checks each node for updates."""
         deferral = partial(host_deferral, self.fleet.store)
         self.fleet.background_jobs.add(
             ScheduledJob(
@@ -71,44 +77,57 @@ class PendingUpdates:
         )
 
     def members(self) -> list[Host]:
-        """The hosts that the cluster listed last time, by name."""
-        names = {one.name.lower() for one in self.connection.remembered()}
-        found = [
+        """Return the hosts that were nodes of the cluster when it was last read, sorted by name."""
+        names = {node.name.lower() for node in self.connection.remembered()}
+        nodes = [
             host for host in self.fleet.store.read_cached(hosts.everyone) if host.hostname.lower() in names
         ]
-        return sorted(found, key=lambda host: host.hostname)
+        return sorted(nodes, key=lambda host: host.hostname)
 
     def last(self, host: Host) -> UpdateReport | None:
+        """Return the host's stored report of pending updates. None if it has none, or was installed since."""
         return self.fleet.store.read(lambda db: pending.report_of(db, host.id))
 
     def check_kernel(self, name: str, found: Updates, *, unattended: bool = False) -> list[Check]:
+        """Return a check if the node would boot a new kernel whose trial has failed before, or else none.
+
+        The check is a warning, but blocks an `unattended` update.
+        """
         return check_kernel(name, found, self.fleet.store.read(pending.failed_kernels), unattended=unattended)
 
     async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
-        """Returns the reason if the member does not answer. `refresh`: download the package lists first."""
-        found = await self._ask(host, refresh=refresh)
+        """Read and store the node's pending updates. Return them, or the reason why it did not answer.
+
+        With `refresh`, it downloads the package lists first, and counts as a run of the background job.
+        """
+        updates = await self._ask(host, refresh=refresh)
         if refresh:
-            await self.fleet.background_jobs.report(UPDATES, host.hostname, error=_error(found))
-        return found
+            await self.fleet.background_jobs.report(UPDATES, host.hostname, error=_error(updates))
+        return updates
 
     async def _ask(self, host: Host, *, refresh: bool) -> Updates | str:
-        found: Updates | str = f"no response within {duration(READ_SECONDS)}"
+        """Read the node's pending updates over SSH, store the report, and return them or why that failed.
+
+        It also completes the open results of earlier updates. Without `refresh`, the stored report keeps the
+        repository errors of the previous one.
+        """
+        updates: Updates | str = f"no response within {duration(READ_SECONDS)}"
         with trio.move_on_after(READ_SECONDS):
             try:
                 async with self.admin.open_node(host.hostname) as session:
-                    found = parse_updates(await session.run(commands.read_command(refresh=refresh)))
+                    updates = parse_updates(await session.run(commands.read_command(refresh=refresh)))
                     await complete_results(self.fleet.store, host.id, session.run)
             except (ClusterFailed, SshFailed) as exc:
-                found = str(exc)
-        last, kept = self.last(host), found
-        if not refresh and isinstance(found, Updates) and last and isinstance(last.updates, Updates):
-            kept = evolve(found, repository_errors=last.updates.repository_errors)
+                updates = str(exc)
+        last, kept = self.last(host), updates
+        if not refresh and isinstance(updates, Updates) and last and isinstance(last.updates, Updates):
+            kept = evolve(updates, repository_errors=last.updates.repository_errors)
         report = UpdateReport(at=now(), updates=kept)
         await self.fleet.store.write(lambda db: pending.put_report(db, host.id, report))
-        return found
+        return updates
 
     async def ask_all(self, chosen: Iterable[Host]) -> None:
-        """Except those that are busy with an operation."""
+        """Refresh the pending updates of these hosts, a few at a time, except those in an operation."""
 
         async def ask(host: Host) -> None:
             def busy(db: Db) -> bool:
@@ -123,7 +142,10 @@ class PendingUpdates:
                 nursery.start_soon(ask, host)
 
     async def download(self, chosen: Iterable[Host]) -> None:
-        """Let them all begin to download their packages. The update of each one reports a failure."""
+        """Start the download of pending packages on all these hosts, without waiting for its end.
+
+        Errors are ignored here, because the update of each host reports them.
+        """
 
         async def begin(host: Host) -> None:
             with trio.move_on_after(BEGIN_SECONDS), suppress(ClusterFailed, SshFailed):
@@ -135,21 +157,34 @@ class PendingUpdates:
                 nursery.start_soon(begin, host)
 
     def _subjects(self) -> dict[str, Host]:
+        """Return the nodes that the background job checks, by name. There are none without an SSH key."""
         return {host.hostname: host for host in self.members()} if self.admin.key is not None else {}
 
     async def _check(self, name: str) -> str:
+        """Refresh the pending updates of this node for the background job.
+
+        Return the error, or an empty text.
+        """
         return _error(await self._ask(self._subjects()[name], refresh=True))
 
     def _is_wanted(self, name: str, record: Record) -> bool:
-        """The member was installed since its last answer, or it has given none."""
+        """Whether the node is to be checked for updates ahead of its regular time.
+
+        It is if it has no report, as after an installation, and no attempt has failed. It also is if it did
+        not answer last time, at least `AGAIN_AFTER_FAILURE` ago.
+        """
         if (last := self.fleet.store.read_cached(_reports)[name]) is None:
             return not record.failures
         return isinstance(last.updates, str) and abs(now() - last.at) >= AGAIN_AFTER_FAILURE
 
 
 def _reports(db: Db) -> dict[str, UpdateReport | None]:
+    """Return the stored report of pending updates of each host by name, with None for a host without one."""
     return {host.hostname: pending.report_of(db, host.id) for host in hosts.everyone(db)}
 
 
-def _error(found: Updates | str) -> str:
-    return found if isinstance(found, str) else "; ".join((*found.repository_errors, *found.apt_errors))
+def _error(updates: Updates | str) -> str:
+    """Return why a node did not answer, or its repository and apt errors. Empty if there are none."""
+    return (
+        updates if isinstance(updates, str) else "; ".join((*updates.repository_errors, *updates.apt_errors))
+    )

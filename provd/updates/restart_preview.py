@@ -1,4 +1,4 @@
-"""Plans in the background what a restart would do to the guests of a node. No operation relies on it."""
+"""Plans in the background what a reboot would do to the guests of a node. No operation relies on it."""
 
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from contextlib import suppress
@@ -13,13 +13,16 @@ from provd.proxmox.read.cache import one_dry_run
 from provd.updates.pending import AT_ONCE
 
 KEEP_SECONDS = 600.0
-"""provd does not notice when the owner changes the settings of a guest."""
+"""How long a plan stays valid. provd does not notice when the owner changes the settings of a guest."""
 RETRY_SECONDS = 60.0
+"""How long a failure is kept before the plan is tried again."""
 PLAN_SECONDS = 120.0
 
 
 @frozen
 class _Preview:
+    """A cached plan or the text of its failure, with the situation that it was made for and its expiry."""
+
     plan: GuestPlan | str
     situation: Hashable
     expires: float
@@ -27,26 +30,35 @@ class _Preview:
 
 @define(eq=False)
 class RestartPreviews:
-    """It asks the nodes only while someone wants the plans."""
+    """A cache of what a reboot would do to the guests of each node.
+
+    It asks nodes only while plans are wanted.
+    """
 
     plan: Callable[[HostId], Awaitable[GuestPlan | str]]
     notify: Callable[[], None]
+    """Is called whenever a plan has been made or has failed."""
     _known: dict[HostId, _Preview] = field(init=False, factory=dict)
     _wanted: dict[HostId, Hashable] = field(init=False, factory=dict)
     _wake: trio.Event = field(init=False, factory=trio.Event)
 
     def want(self, host_ids: Iterable[HostId], situation: Hashable) -> Mapping[HostId, GuestPlan | str]:
-        """Returns the plans that were made in this situation, and orders the others. A text is a failure."""
-        found, self._wanted = {}, {}
+        """Return the cached plans of these hosts, and have the missing ones made in the background.
+
+        A plan counts only for an equal `situation`, which stands for the state of the cluster. A text instead
+        of a plan says why it failed. Each call replaces the requests of the previous one.
+        """
+        plans, self._wanted = {}, {}
         for host_id in host_ids:
             if (known := self._valid(host_id, situation)) is not None:
-                found[host_id] = known.plan
+                plans[host_id] = known.plan
             else:
                 self._wanted[host_id] = situation
                 self._wake.set()
-        return found
+        return plans
 
     async def serve(self) -> None:
+        """Make the plans that `want` has requested, a few at a time, until cancelled."""
         while True:
             await self._wake.wait()
             self._wake = trio.Event()
@@ -57,6 +69,10 @@ class RestartPreviews:
                         nursery.start_soon(self._make, host_id, situation, limit)
 
     async def _make(self, host_id: HostId, situation: Hashable, limit: trio.CapacityLimiter) -> None:
+        """Make and cache the plan of one host, and call `notify`. A failure is cached for a shorter time.
+
+        It does nothing if the plan is not wanted any more, or is cached already.
+        """
         async with limit:
             if self._wanted.get(host_id) != situation or self._valid(host_id, situation):
                 return
@@ -70,6 +86,7 @@ class RestartPreviews:
                 self.notify()
 
     def _valid(self, host_id: HostId, situation: Hashable) -> _Preview | None:
+        """Return the host's cached preview, or None unless it is for this situation and has not expired."""
         known = self._known.get(host_id)
         return (
             known if known and known.situation == situation and trio.current_time() < known.expires else None

@@ -1,6 +1,6 @@
-"""Renews the cluster: runs one kind of operation, by default a rebuild, on one member at a time.
+"""Runs rollouts: one kind of operation, by default a rebuild, on one node of the cluster at a time.
 
-`ClusterRenewer.serve` asks `next_step` what to do, whenever something has changed.
+`Rollouts.serve` asks `next_step` what to do, whenever something has changed.
 """
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -51,13 +51,13 @@ from provd.updates.pending import AT_ONCE
 from provd.updates.start import ClusterRestartRequest, ClusterUpdateRequest
 
 CHECK_SECONDS = 10.0
-"""The longest pause between two checks of a cluster that has a new trouble."""
+"""The longest pause between two checks of a cluster that has a new problem."""
 SETTLE_SECONDS = 15 * 60.0
-"""How long the cluster may need to settle before the renewal pauses."""
+"""How long the cluster may need to settle before the rollout pauses."""
 
 
 class NodeStarter(Protocol):
-    """Starts a kind of operation for a renewal."""
+    """Checks and starts one kind of operation on the nodes of a rollout."""
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]: ...
 
@@ -79,10 +79,12 @@ class RenewalRequest:
 
     @property
     def restart_hosts(self) -> bool:
+        """Always true, because a rebuild reboots each node. It is a part of `NodeOptions`."""
         return True
 
     @property
     def shut_down_guests(self) -> bool:
+        """Always false, because a rebuild does not offer this option. It is a part of `NodeOptions`."""
         return False
 
 
@@ -92,23 +94,28 @@ Options = TypeVar("Options", ClusterUpdateRequest, Rollout)
 
 @frozen
 class Scheduled:
-    """Makes an update a scheduled one."""
+    """What a scheduled update of the cluster has in addition to one that an operator starts."""
 
     closes_at: datetime
+    """The end of its window, after which no further node starts."""
     claim: Callable[[Change], None]
-    """Runs in the transaction that starts it, and can refuse that."""
+    """Runs in the transaction that starts the rollout, and can refuse the start by raising an error."""
     offline: Sequence[str]
-    """The nodes that it leaves out."""
+    """The nodes that it leaves out because they are offline."""
 
 
 @define
 class Waiting:
+    """Holds the reason for which the rollout waits at the moment."""
+
     reason: str = ""
-    """Why the next member does not start yet, as a sentence without full stop."""
+    """Why the next node does not start yet, as a sentence without full stop."""
 
 
 @frozen(kw_only=True, eq=False)
 class Rollouts:
+    """Starts, pauses, resumes and ends rollouts, and starts the operation of each node in turn."""
+
     fleet: Fleet
     starters: Mapping[Kind, NodeStarter]
     passwords: ClusterPasswords
@@ -116,34 +123,41 @@ class Rollouts:
     survey: Callable[[], Awaitable[Survey]]
     download: Callable[[Sequence[Host]], Awaitable[None]]
     clock_doubt: Callable[[], Awaitable[str]]
+    """Returns why provd's clock may be wrong, or an empty text."""
     wait: Waiting = field(init=False, factory=Waiting)
     _starting: trio.Lock = field(init=False, factory=trio.Lock)
-    """Held while a rebuild starts, so that none starts after a request to pause."""
+    """Held while a node's operation starts, so that none starts after a request to pause."""
 
     @property
     def latest(self) -> Rollout | None:
+        """The most recent rollout, active or ended. None if there has been none."""
         return self.fleet.store.read(rollouts.latest)
 
     async def check(
         self, request: Request, kind: Kind = Kind.REBUILD, *, scheduled: bool = False
     ) -> list[tuple[PreflightReport, Facts]]:
-        """Run the checks of each host in the order of their rebuilds, without starting anything.
+        """Run the checks of each selected host without starting anything, and return them in rollout order.
 
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
         """
         if self.passwords.must_be_entered:
             raise Conflict("provd has no stored credentials for a cluster: run `provd cluster connect`")
-        with one_dry_run():  # Each host is checked again when its turn comes.
+        with one_dry_run():  # Each host is checked again when its operation starts.
             survey = await self.survey()
             return await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
 
     async def _check_each(
         self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool
     ) -> list[tuple[PreflightReport, Facts]]:
+        """Run the checks of this kind of operation for each host, and return the results in the same order.
+
+        Rebuilds are checked one by one. Other kinds are checked a few at a time, and leave out a host that
+        was removed meanwhile.
+        """
         check = self.starters[kind].check_node
         if kind is Kind.REBUILD:
             return [await check(host.id, request) for host in chosen]
-        found: dict[HostId, tuple[PreflightReport, Facts]] = {}
+        results: dict[HostId, tuple[PreflightReport, Facts]] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
 
         async def ask(host: Host) -> None:
@@ -152,15 +166,18 @@ class Rollouts:
                     options = request
                     if scheduled and isinstance(request, ClusterUpdateRequest):
                         options = await self.unattended(host, request)
-                    found[host.id] = await check(host.id, options)
+                    results[host.id] = await check(host.id, options)
 
         async with trio.open_nursery() as nursery:  # Each one downloads its package lists.
             for host in chosen:
                 nursery.start_soon(ask, host)
-        return [found[host.id] for host in chosen if host.id in found]
+        return [results[host.id] for host in chosen if host.id in results]
 
     async def unattended(self, host: Host, options: Options) -> Options:
-        """Without the restart if provd would stop with `host`: it would wait for an operator afterwards."""
+        """Return the options for a scheduled update of `host`, with the reboot off if it would stop provd.
+
+        provd would wait for an operator afterwards.
+        """
         own = self.protection.own_guest.last
         if runs_provd(host):
             return evolve(options, restart_hosts=False)
@@ -172,12 +189,16 @@ class Rollouts:
     async def start(
         self, request: Request, by: str, kind: Kind = Kind.REBUILD, scheduled: Scheduled | None = None
     ) -> None:
-        """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
+        """Check all selected hosts, and store a new rollout, which `serve` then runs.
+
+        For an update, all nodes but the first begin to download their packages. Nothing starts if a host is
+        blocked: it raises `BlockedByChecks`, or the errors of `check`.
+        """
         await self.fleet.authority.require()
         checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
             report.raise_if_blocked()
-        troubles = frozenset(one.key for one in rollout_checks.troubles(await self.survey()))
+        troubles = frozenset(trouble.key for trouble in rollout_checks.troubles(await self.survey()))
 
         def write(change: Change) -> None:
             if scheduled is not None:
@@ -207,61 +228,71 @@ class Rollouts:
             await self.download([facts.host for _, facts in checked[1:]])
 
     async def pause(self, why: Pause | str, *, by_operator: bool = False) -> None:
-        """No further rebuild starts; the current one continues. Does nothing without an active renewal.
+        """Pause the rollout: no further node starts, but the current operation continues.
 
-        A scheduled update ends instead, unless an operator pauses it.
+        It does nothing without an active rollout. A scheduled update ends as failed instead, unless an
+        operator pauses it.
         """
         reason = why if isinstance(why, str) else why.reason
 
         def write(change: Change) -> None:
-            renewal = rollouts.latest(change.db)
-            if renewal is None or not renewal.active or renewal.paused:
+            rollout = rollouts.latest(change.db)
+            if rollout is None or not rollout.active or rollout.paused:
                 return
-            if renewal.is_scheduled and not by_operator:
-                _end_scheduled(change, renewal, RunResult.FAILED, reason)
+            if rollout.is_scheduled and not by_operator:
+                _end_scheduled(change, rollout, RunResult.FAILED, reason)
             else:
                 rollouts.pause(change.db, why)
-                message = f"{renewal.title} is paused: {reason}"
+                message = f"{rollout.title} is paused: {reason}"
                 _note(change, Event.CLUSTER_RENEWAL_PAUSED, message, Level.WARNING)
 
         async with self._starting:
             await self.fleet.change(write)
 
     async def resume(self, by: str) -> None:
-        """Hosts whose rebuild failed are rebuilt again. Raises `Conflict` if it is not paused."""
+        """Resume the paused rollout, which tries failed hosts again.
+
+        Raises `Conflict` if it is not paused.
+        """
         await self.fleet.authority.check_after_pause()
         await self.fleet.authority.require()
 
         def write(change: Change) -> None:
-            if not (renewal := _active(change)).paused:
+            if not (rollout := _active(change)).paused:
                 raise Conflict("the rollout is not paused")
             rollouts.resume(change.db)
-            _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed {renewal.title}")
+            _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed {rollout.title}")
 
         await self.fleet.change(write)
 
     async def leave_out(self, host_id: HostId, by: str) -> None:
-        """Raises `Conflict` if the renewal has rebuilt this host or is doing so."""
+        """Take a waiting or failed host out of the active rollout.
+
+        Raises `Conflict` if the host is not in the rollout, or if its operation runs or has succeeded.
+        """
 
         def write(change: Change) -> None:
-            turn = next((one for one in _active(change).turns if one.host_id == host_id), None)
-            if turn is None or turn.done or turn.running:
+            node = next((entry for entry in _active(change).turns if entry.host_id == host_id), None)
+            if node is None or node.done or node.running:
                 raise Conflict("only a host that waits or has failed can be left out")
             rollouts.leave_out(change.db, host_id)
-            message = f"{by} left {turn.hostname} out of the rollout"
+            message = f"{by} left {node.hostname} out of the rollout"
             _note(change, Event.CLUSTER_RENEWAL_CHANGED, message)
 
         async with self._starting:
             await self.fleet.change(write)
 
     async def end(self, by: str) -> None:
-        """The current rebuild continues. Raises `Conflict` if there is no active renewal."""
+        """End the active rollout early, and leave out the hosts that wait. The current operation continues.
+
+        Raises `Conflict` if there is no active rollout.
+        """
 
         def write(change: Change) -> None:
-            renewal = _active(change)
-            left = ", ".join(turn.hostname for turn in renewal.waiting) or "none"
+            rollout = _active(change)
+            skipped = ", ".join(node.hostname for node in rollout.waiting) or "none"
             rollouts.end(change.db, change.at)
-            message = f"{by} ended {renewal.title}; left out: {left}"
+            message = f"{by} ended {rollout.title}; left out: {skipped}"
             schedule.end_run(change.db, RunResult.UNFINISHED, message, change.at)
             _note(change, Event.CLUSTER_RENEWAL_ENDED, message)
 
@@ -269,13 +300,16 @@ class Rollouts:
             await self.fleet.change(write)
 
     async def serve(self) -> None:
-        """Continue the active renewal, until cancelled."""
+        """Drive the active rollout until cancelled: start its next node, or wait, pause or finish it.
+
+        If a new problem of the cluster holds the next node back for `SETTLE_SECONDS`, the rollout pauses.
+        """
         settling: float | None = None  # when the cluster has to be settled
         pauses = Pauses(CHECK_SECONDS)
         while True:
             changed = self.fleet.change_signal.next()
-            renewal, seconds, doubt = self.latest, inf, list[rollout_checks.Trouble]()
-            match next_step(renewal, now().astimezone()) if renewal is not None else Wait():
+            rollout, seconds, troubles = self.latest, inf, list[rollout_checks.Trouble]()
+            match next_step(rollout, now().astimezone()) if rollout is not None else Wait():
                 case Wait(until) if until is not None:
                     seconds = max(0.0, (until - now()).total_seconds())
                 case Pause() as why:
@@ -284,84 +318,105 @@ class Rollouts:
                     await self._finish()
                 case Expire():
                     await self.fleet.change(partial(_expire, self.wait.reason))
-                case Rebuild(turn):
-                    # Look again at once: the window may have closed meanwhile, which nothing signals.
-                    doubt, seconds = await self._rebuild(turn), 0.0
-            await self._publish("; ".join(one.clause for one in doubt))
-            if not doubt:
+                case Rebuild(node):
+                    # Check again at once: the window may have closed meanwhile, which nothing signals.
+                    troubles, seconds = await self._try_to_start(node), 0.0
+            await self._set_wait_reason("; ".join(trouble.clause for trouble in troubles))
+            if not troubles:
                 settling = None
             elif settling is None:
                 settling, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(CHECK_SECONDS)
             elif trio.current_time() > settling:
                 await self.pause(
-                    _pause_for(doubt, can_resume=renewal is not None and not renewal.is_scheduled)
+                    _pause_for(troubles, can_resume=rollout is not None and not rollout.is_scheduled)
                 )
-            if doubt:
+            if troubles:
                 await pauses.wait()
                 continue
             with trio.move_on_after(seconds):
                 await changed.wait()
 
-    async def _publish(self, doubt: str) -> None:
-        is_new, self.wait.reason = doubt not in ("", self.wait.reason), doubt
-        if is_new and (renewal := self.latest) is not None:
-            message = f"{renewal.title} waits: {doubt}"
+    async def _set_wait_reason(self, reason: str) -> None:
+        """Remember why the rollout waits, and log the reason if it is new. An empty text clears it."""
+        is_new, self.wait.reason = reason not in ("", self.wait.reason), reason
+        if is_new and (rollout := self.latest) is not None:
+            message = f"{rollout.title} waits: {reason}"
             await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
 
-    async def _rebuild(self, turn: RolloutNode) -> list[rollout_checks.Trouble]:
-        """Start the operation, which passes the gate like any other. Returns why it cannot start yet."""
+    async def _try_to_start(self, node: RolloutNode) -> list[rollout_checks.Trouble]:
+        """Start the node's operation unless the cluster has a new problem. Return the problems to wait for.
+
+        The operation passes the gate like any other. If its start is refused, the rollout pauses. The list is
+        empty then, and also if the node is not next any more.
+        """
         try:
             survey = await self.survey()
         except ClusterFailed as exc:
             return [rollout_checks.Trouble("", str(exc).removesuffix("."), "Run `provd cluster check`")]
-        if (renewal := self.latest) and renewal.window and (doubt := await self.clock_doubt()):
+        if (rollout := self.latest) and rollout.window and (doubt := await self.clock_doubt()):
             return [rollout_checks.Trouble("", doubt, "Run `provd doctor`")]
         async with self._starting:
-            renewal = self.latest
-            if renewal is None or next_step(renewal, now().astimezone()) != Rebuild(turn):
+            rollout = self.latest
+            if rollout is None or next_step(rollout, now().astimezone()) != Rebuild(node):
                 return []
-            owed = self.fleet.store.read(lambda db: unfinished_steps.steps(db, turn.host_id))
-            if worse := rollout_checks.worsened(survey, renewal.accepted_troubles, turn, owed):
+            unfinished = self.fleet.store.read(lambda db: unfinished_steps.steps(db, node.host_id))
+            if worse := rollout_checks.worsened(survey, rollout.accepted_troubles, node, unfinished):
                 return worse
             try:
-                await self._start_node(turn, renewal)
+                await self._start_node(node, rollout)
                 return []
             except StoreUnavailable:
                 raise
             except ProvdError as exc:
-                advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
+                advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
                 problem = " ".join(filter(None, [str(exc), *advice]))
         await self.pause(problem)
         return []
 
-    async def _start_node(self, turn: RolloutNode, renewal: Rollout) -> None:
-        seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
+    async def _start_node(self, node: RolloutNode, rollout: Rollout) -> None:
+        """Check the node and start its operation. It gives up without an error if a scheduled window closes.
+
+        A scheduled update raises `Conflict` after a failure that nobody has accepted, and leaves out a reboot
+        that would stop provd.
+        """
+        seconds = inf if rollout.closes_at is None else (rollout.closes_at - now()).total_seconds()
         with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
-            if renewal.is_scheduled:
+            if rollout.is_scheduled:
                 self.fleet.store.read(schedule.require_no_failure)
-                renewal = await self.unattended(self.fleet.host(turn.host_id), renewal)
-            await self.starters[renewal.kind].start_node(turn.host_id, renewal.started_by, renewal)
+                rollout = await self.unattended(self.fleet.host(node.host_id), rollout)
+            await self.starters[rollout.kind].start_node(node.host_id, rollout.started_by, rollout)
 
     async def _finish(self) -> None:
+        """End the rollout as complete, and log that with any unfinished steps and reboots still due."""
+
         def write(change: Change) -> None:
-            renewal = rollouts.latest(change.db)
-            assert renewal is not None, "none is ever deleted"
+            rollout = rollouts.latest(change.db)
+            assert rollout is not None, "none is ever deleted"
             rollouts.end(change.db, change.at)
-            left = " ".join(
-                f"{host.hostname}: {one.message}"
+            unfinished = " ".join(
+                f"{host.hostname}: {step.message}"
                 for host in hosts.everyone(change.db)
-                for one in unfinished_steps.of(change.db, host.id)
+                for step in unfinished_steps.of(change.db, host.id)
             )
-            result = f"has ended with unfinished steps. {left}" if left else "is complete"
-            due = _restarts_left(change.db, renewal)
-            message = ". ".join([f"{renewal.title} {result.rstrip('.') if due else result}", *due])
+            result = f"has ended with unfinished steps. {unfinished}" if unfinished else "is complete"
+            due = _restarts_left(change.db, rollout)
+            message = ". ".join([f"{rollout.title} {result.rstrip('.') if due else result}", *due])
             schedule.end_run(change.db, RunResult.DONE, message, change.at)
-            _note(change, Event.CLUSTER_RENEWAL_DONE, message, Level.WARNING if left or due else Level.INFO)
+            _note(
+                change,
+                Event.CLUSTER_RENEWAL_DONE,
+                message,
+                Level.WARNING if unfinished or due else Level.INFO,
+            )
 
         await self.fleet.change(write)
 
     def _in_order(self, survey: Survey, request: Request, kind: Kind) -> Sequence[Host]:
-        """The selected hosts. The one that runs provd comes last."""
+        """Return the hosts of a rollout in their order. The one that runs provd comes last.
+
+        By default these are all registered nodes by name, for a rebuild without the permanently protected
+        ones. Raises `Invalid` for a bad selection, and `Conflict` if there is no cluster or no host.
+        """
         if request.hosts is not None:
             check_selection(request.hosts)
         cluster = survey.cluster
@@ -369,7 +424,7 @@ class Rollouts:
             raise Conflict("there is no cluster to rebuild")
         known = [host for host in self.fleet.store.read(hosts.everyone) if cluster.node(host.hostname)]
         if request.hosts is not None:
-            chosen = [self.fleet.host(one) for one in request.hosts]
+            chosen = [self.fleet.host(host_id) for host_id in request.hosts]
             if others := ", ".join(host.hostname for host in chosen if host not in known):
                 raise Invalid(f"{others}: not in the cluster", "hosts")
         else:
@@ -385,31 +440,46 @@ class Rollouts:
 
 
 def _pause_for(troubles: Sequence[rollout_checks.Trouble], *, can_resume: bool) -> Pause:
-    keys = frozenset(one.key for one in troubles if one.key)
-    said = ["; ".join(one.clause for one in troubles), *dict.fromkeys(one.advice for one in troubles)]
+    """Build the pause for these problems of the cluster, with a reason that lists them and their advice.
+
+    With `can_resume`, it adds that the operator can resume in spite of them.
+    """
+    keys = frozenset(trouble.key for trouble in troubles if trouble.key)
+    sentences = [
+        "; ".join(trouble.clause for trouble in troubles),
+        *dict.fromkeys(trouble.advice for trouble in troubles),
+    ]
     if can_resume and keys:
-        said.append("If you resume without that, the rollout goes on as far as the checks of each node allow")
-    return Pause(". ".join(said), troubles=keys)
+        sentences.append(
+            "If you resume without that, the rollout goes on as far as the checks of each node allow"
+        )
+    return Pause(". ".join(sentences), troubles=keys)
 
 
 def _active(change: Change) -> Rollout:
-    renewal = rollouts.latest(change.db)
-    if renewal is None or not renewal.active:
+    """Return the active rollout, which may be paused. Raises `Conflict` if there is none."""
+    rollout = rollouts.latest(change.db)
+    if rollout is None or not rollout.active:
         raise Conflict("no update, restart or rebuild of the cluster is running")
-    return renewal
+    return rollout
 
 
-def _expire(doubt: str, change: Change) -> None:
-    if (renewal := rollouts.latest(change.db)) is not None and renewal.active and renewal.is_scheduled:
-        reason = "its window has closed" + f" while it waited: {doubt}" * bool(doubt)
-        _end_scheduled(change, renewal, RunResult.UNFINISHED, reason)
+def _expire(waited_for: str, change: Change) -> None:
+    """End the active scheduled update as unfinished, because its window has closed.
+
+    `waited_for` is the reason for which it was waiting, or empty.
+    """
+    if (rollout := rollouts.latest(change.db)) is not None and rollout.active and rollout.is_scheduled:
+        reason = "its window has closed" + f" while it waited: {waited_for}" * bool(waited_for)
+        _end_scheduled(change, rollout, RunResult.UNFINISHED, reason)
 
 
-def _end_scheduled(change: Change, renewal: Rollout, result: RunResult, reason: str) -> None:
-    said = [f"the scheduled update has ended: {reason.rstrip('.')}"]
-    if left := ", ".join(turn.hostname for turn in renewal.waiting):
-        said.append(f"Not updated: {left}")
-    message = ". ".join(said)
+def _end_scheduled(change: Change, rollout: Rollout, result: RunResult, reason: str) -> None:
+    """End a scheduled update early, record its result, and log a warning with the nodes left out."""
+    sentences = [f"the scheduled update has ended: {reason.rstrip('.')}"]
+    if skipped := ", ".join(node.hostname for node in rollout.waiting):
+        sentences.append(f"Not updated: {skipped}")
+    message = ". ".join(sentences)
     rollouts.end(change.db, change.at)
     schedule.end_run(change.db, result, message, change.at)
     if schedule.get(change.db) is not None and schedule.failures(change.db):
@@ -418,18 +488,19 @@ def _end_scheduled(change: Change, renewal: Rollout, result: RunResult, reason: 
     _note(change, event, message, Level.WARNING)
 
 
-def _restarts_left(db: Db, renewal: Rollout) -> list[str]:
-    """A sentence for each restart that `unattended` has taken out, and that is due."""
+def _restarts_left(db: Db, rollout: Rollout) -> list[str]:
+    """Return a sentence for each node whose due reboot a scheduled update left out to keep provd running."""
     return [
-        f"{turn.hostname} was not restarted, because provd could stop with it. "
-        f"Run `provd host restart {turn.hostname}`"
-        for turn in renewal.turns
-        if renewal.is_scheduled and renewal.restart_hosts and turn.operation is not None
-        if not pending.progress(db, turn.operation.id).may_restart
-        if (report := pending.report_of(db, turn.host_id)) is not None
+        f"{node.hostname} was not restarted, because provd could stop with it. "
+        f"Run `provd host restart {node.hostname}`"
+        for node in rollout.turns
+        if rollout.is_scheduled and rollout.restart_hosts and node.operation is not None
+        if not pending.progress(db, node.operation.id).may_restart
+        if (report := pending.report_of(db, node.host_id)) is not None
         if isinstance(report.updates, Updates) and report.updates.restart_due
     ]
 
 
 def _note(change: Change, event: Event, message: str, level: Level = Level.INFO) -> None:
+    """Add a line that belongs to no host to the activity log."""
     change.note(NewActivity(event=event, message=message, level=level))

@@ -1,6 +1,6 @@
 """The one condition that a rollout adds to the gate: nothing has become worse since it began.
 
-A new trouble may come from the rollout itself, which would bring it to the next node too.
+A new problem may come from the rollout itself, which would bring it to the next node too.
 """
 
 from collections.abc import Collection, Iterator
@@ -13,20 +13,30 @@ from provd.domain.updates.rollout import RolloutNode
 from provd.store import unfinished_steps
 
 _AT_REST = ("started", "stopped", "disabled", "ignored")
+"""The states of an HA service that are no problem."""
 
 
 @frozen
 class Trouble:
+    """A problem of the cluster that can hold a rollout back."""
+
     key: str
-    """It identifies the trouble in the database."""
+    """Identifies the problem in the database."""
     clause: str
+    """The problem in words, like `pve2 is offline`."""
     advice: str
     node: str = ""
+    """The node that has the problem, or empty."""
     ended_by: str = ""
     """The name of the step that ends it, if provd has caused it."""
 
 
 def troubles(survey: Survey) -> Iterator[Trouble]:
+    """Yield the problems of the cluster that can hold a rollout back.
+
+    These are a lost quorum, an offline node or QDevice, a node in HA maintenance, an HA service that is not
+    at rest, and an HA state that could not be read.
+    """
     if (cluster := survey.cluster) is None or not cluster.quorate:
         yield Trouble("quorum", "the cluster has no quorum", "Look at `pvecm status`")
     for name in cluster.offline if cluster is not None else ():
@@ -37,23 +47,27 @@ def troubles(survey: Survey) -> Iterator[Trouble]:
         yield Trouble("ha", "provd could not read the state of HA", "Run `provd cluster check`")
     for name in sorted(survey.ha_maintenance or ()):
         yield Trouble(f"maintenance {name}", f"{name} is in HA maintenance", "End that maintenance", name)
-    for one in survey.ha_services or ():
-        if one.state not in _AT_REST:
+    for service in survey.ha_services or ():
+        if service.state not in _AT_REST:
             yield Trouble(
-                f"service {one.sid} {one.state}",
-                f"the HA service {one.sid} is in state {one.state}",
+                f"service {service.sid} {service.state}",
+                f"the HA service {service.sid} is in state {service.state}",
                 "Look at `ha-manager status`, and correct that",
                 ended_by=unfinished_steps.ARM_HA,
             )
 
 
 def worsened(
-    survey: Survey, accepted: Collection[str], turn: RolloutNode, owed: Collection[str]
+    survey: Survey, accepted: Collection[str], node: RolloutNode, unfinished: Collection[str]
 ) -> list[Trouble]:
-    """What a failed attempt has left, like the `owed` steps, is for the next attempt and its gate."""
+    """Return the cluster's problems that are not `accepted`, and so hold back the next node of a rollout.
+
+    What a failed attempt on this node has left does not count, like the problems that its unfinished steps
+    end. That is for the next attempt and its gate.
+    """
     return [
-        one
-        for one in troubles(survey)
-        if one.key not in accepted and one.ended_by not in owed
-        if not (turn.is_retry and one.node.lower() == turn.hostname)
+        trouble
+        for trouble in troubles(survey)
+        if trouble.key not in accepted and trouble.ended_by not in unfinished
+        if not (node.is_retry and trouble.node.lower() == node.hostname)
     ]

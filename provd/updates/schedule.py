@@ -1,4 +1,4 @@
-"""Starts an update of the cluster when a window of the schedule opens. `ClusterRenewer` runs and ends it.
+"""Starts an update of the cluster when a window of the schedule opens. `Rollouts` runs and ends it.
 
 A window is used up in the transaction that starts its run, or that says why none starts. So provd repeats the
 checks if it stops during them, and never starts twice.
@@ -45,7 +45,7 @@ from provd.updates.rollout import Rollouts, Scheduled
 from provd.updates.start import ClusterUpdateRequest
 
 LOOK_SECONDS = 60.0
-"""The longest sleep, because the clock can be set meanwhile."""
+"""The longest sleep of the scheduler, because the clock can be set meanwhile."""
 
 SCHEDULE = BackgroundJob(
     name="schedule",
@@ -62,6 +62,8 @@ SCHEDULE = BackgroundJob(
 
 @frozen(kw_only=True, eq=False)
 class UpdateScheduler:
+    """Keeps the schedule of automatic updates, and starts a rollout in each of its windows."""
+
     fleet: Fleet
     rollout_runner: Rollouts
     pending: PendingUpdates
@@ -69,24 +71,31 @@ class UpdateScheduler:
     clock: Callable[[], datetime] = now
 
     def __attrs_post_init__(self) -> None:
+        """Register the background job that reports missed windows while there is a schedule."""
         read = self.fleet.store.read_cached
         self.fleet.background_jobs.add(
             ScheduledJob(SCHEDULE, subjects=lambda: [""] if read(stored.get) else [])
         )
 
     def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
-        """The schedule with its next window, which may be open. None: it is off."""
+        """Return the schedule with its next unused window, which may be open. None if the schedule is off."""
         if (schedule := stored.get(db)) is None:
             return None
         return schedule, next_opening(schedule, self.clock(), stored.used(db), zone_named(schedule.timezone))
 
     def zone_name(self, db: Db) -> str | None:
-        """That of the schedule, or the default for a new one. None: the machine's zone has no name."""
+        """Return the name of the schedule's time zone, or else of this machine's.
+
+        None if that has no name.
+        """
         schedule = stored.get(db)
         return (schedule.timezone if schedule else None) or local_zone_name(self.clock())
 
     async def save(self, schedule: Schedule, by: str) -> None:
-        """Starts nothing now: a window that is open is skipped. A suspended schedule stays suspended."""
+        """Store a new or changed schedule, and log that. Raises `Conflict` if its time zone is unknown.
+
+        It starts nothing now: a window that is open is skipped. A suspended schedule stays suspended.
+        """
         schedule = evolve(schedule, timezone=schedule.timezone or self.fleet.store.read(self.zone_name))
         if problem := _unknown_zone(schedule):
             raise Conflict(problem)
@@ -103,7 +112,7 @@ class UpdateScheduler:
         await self.fleet.change(write)
 
     async def turn_off(self, by: str) -> None:
-        """A run that has started continues. Does nothing if it is off."""
+        """Delete the schedule, if there is one. A run that has started continues."""
 
         def write(change: Change) -> None:
             if stored.get(change.db) is not None:
@@ -113,7 +122,10 @@ class UpdateScheduler:
         await self.fleet.change(write)
 
     async def resume(self, by: str) -> None:
-        """Raises `Conflict` if the schedule is not suspended."""
+        """Resume a suspended schedule by accepting the failed updates.
+
+        Raises `Conflict` if it is not suspended.
+        """
 
         def write(change: Change) -> None:
             if stored.get(change.db) is None or not (why := suspension_reason(stored.failures(change.db))):
@@ -124,38 +136,48 @@ class UpdateScheduler:
         await self.fleet.change(write)
 
     async def serve(self) -> None:
-        """Until cancelled."""
+        """Wait for each window of the schedule and start its update, until cancelled."""
         await self._keep_zone()
         while True:
             changed, seconds = self.fleet.change_signal.next(), float("inf")
             if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
-                await self._report(schedule)
+                await self._report_missed_window(schedule)
                 seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
                 if seconds <= 0:
-                    await self._open(schedule, opening)
+                    await self._on_window_open(schedule, opening)
                     continue
             with trio.move_on_after(seconds):
                 await changed.wait()
 
-    async def _report(self, schedule: Schedule) -> None:
-        """A missed window counts until a later one has done its work, or no member needs anything."""
+    async def _report_missed_window(self, schedule: Schedule) -> None:
+        """Report to the schedule's background job whether the last window was missed.
+
+        A missed window counts until a later one has done its work, or no node needs anything.
+        """
         at, record, read = self.clock(), self.fleet.background_jobs.record(SCHEDULE), self.fleet.store.read
         window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
         error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
         await self.fleet.background_jobs.report(SCHEDULE, error=error, began=at)
 
     def _are_current(self, window: Opening) -> bool:
-        """A node that is off is a concern of its own, and each window names it."""
+        """Whether all nodes have reported since the window opened that they have nothing to install.
+
+        Offline nodes do not count: each has an alert of its own, and each window names it. Without any other
+        node, the result is false.
+        """
         readings = self.fleet.store.read_cached(node_readings.everyone)
-        off = {name for name, one in readings.items() if one.contact is Contact.OFFLINE}
-        found = [self.pending.last(host) for host in self.pending.members() if host.hostname not in off]
-        return bool(found) and all(
-            one and one.at >= window.opens_at and is_current(one.updates) for one in found
+        off = {name for name, reading in readings.items() if reading.contact is Contact.OFFLINE}
+        reports = [self.pending.last(host) for host in self.pending.members() if host.hostname not in off]
+        return bool(reports) and all(
+            report and report.at >= window.opens_at and is_current(report.updates) for report in reports
         )
 
     async def _keep_zone(self) -> None:
-        """A schedule from before 0.7.0 has none, and keeps the times that it has on this machine."""
+        """Store this machine's time zone in a schedule that has none, as one from before 0.7.0.
+
+        So the schedule keeps the times that it has on this machine.
+        """
         schedule = self.fleet.store.read(stored.get)
         if schedule and schedule.timezone is None and (name := local_zone_name(self.clock())):
 
@@ -165,17 +187,22 @@ class UpdateScheduler:
 
             await self.fleet.change(write)
 
-    async def _open(self, schedule: Schedule, opening: Opening) -> None:
-        """A time that is in doubt uses up no window, because the real one may still come."""
+    async def _on_window_open(self, schedule: Schedule, opening: Opening) -> None:
+        """Start the update of a window that has opened, unless the clock or the time zone is in doubt.
+
+        A doubt is recorded once and followed by a sleep. It uses up no window, because the real one may still
+        come.
+        """
         if doubt := _unknown_zone(schedule) or await self.rollout_runner.clock_doubt():
             doubted = evolve(opening, name=f"{opening.name} in doubt")
             if doubted.name not in self.fleet.store.read(stored.used):
                 await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
             await trio.sleep(LOOK_SECONDS)
         elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
-            await self._use(schedule, opening)
+            await self._use_window(schedule, opening)
 
-    async def _use(self, schedule: Schedule, opening: Opening) -> None:
+    async def _use_window(self, schedule: Schedule, opening: Opening) -> None:
+        """Use up the window: start its update, or record why none was needed or none could start."""
         try:
             if await self._start(schedule, opening):
                 return
@@ -183,12 +210,17 @@ class UpdateScheduler:
         except StoreUnavailable:
             raise
         except ProvdError as exc:
-            advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
+            advice = [check.advice for check in exc.checks] if isinstance(exc, BlockedByChecks) else []
             why = " ".join([str(exc), *advice]).rstrip(". ")
             result, message = RunResult.NOT_STARTED, f"{NOT_STARTED}: {why}"
         await self._record(schedule, opening, result, message)
 
     async def _record(self, schedule: Schedule, opening: Opening, result: RunResult, message: str) -> None:
+        """Store the result of a window in which no rollout started, and log a warning if one should have.
+
+        It does nothing if the schedule has changed meanwhile.
+        """
+
         def write(change: Change) -> None:
             if stored.get(change.db) != schedule:
                 return
@@ -200,7 +232,10 @@ class UpdateScheduler:
         await self.fleet.change(write)
 
     def _due_restarts(self) -> str:
-        """Those that the schedule leaves to the operator."""
+        """Return a sentence to append that names the nodes with a due reboot, or an empty text.
+
+        The schedule leaves these reboots to the operator.
+        """
         due = [
             host.hostname
             for host in self.pending.members()
@@ -210,7 +245,10 @@ class UpdateScheduler:
         return f". A restart is due on {', '.join(due)}" if due else ""
 
     async def _start(self, schedule: Schedule, opening: Opening) -> bool:
-        """False: no member needs anything. Raises `ProvdError` with the reason why it cannot start."""
+        """Refresh the updates of all online nodes, and start a scheduled rollout for those that need one.
+
+        Returns False if no node needs anything. Raises `ProvdError` with the reason why it cannot start.
+        """
         request = ClusterUpdateRequest(
             window=schedule.window,
             restart_guests=schedule.restart_guests,
@@ -218,27 +256,28 @@ class UpdateScheduler:
             restart_hosts=schedule.restart_hosts,
         )
         await self.find_nodes()
-        if not (members := self.pending.members()):
+        if not (nodes := self.pending.members()):
             raise Conflict("no node of the cluster is registered as a host")
         cluster = (await self.rollout_runner.survey()).cluster
         offline = {name.lower() for name in cluster.offline} if cluster is not None else set()
         # A spare node that stays off must not keep the others from their updates.
-        skipped = [host.hostname for host in members if host.hostname in offline]
-        members = [host for host in members if host.hostname not in offline]
+        skipped = [host.hostname for host in nodes if host.hostname in offline]
+        nodes = [host for host in nodes if host.hostname not in offline]
         left_out = f"these nodes are offline, so they get no updates: {', '.join(skipped)}"
-        await self.pending.ask_all(members)
-        if not (chosen := [host for host in members if await self._has_work(host, request)]):
+        await self.pending.ask_all(nodes)
+        if not (chosen := [host for host in nodes if await self._has_work(host, request)]):
             if skipped:
                 raise Conflict(left_out)
             return False
 
         def require_free(db: Db) -> None:
+            """Raise `Conflict` if the schedule is suspended or another rollout is active."""
             if why := suspension_reason(stored.failures(db)):
                 raise Conflict(f"{why}. {HOW_TO_RESUME}")
             rollouts.require_none(db)
 
         def claim(change: Change) -> None:
-            """The checks have taken a while."""
+            """Record the run of this window. It verifies the conditions again, as the checks took a while."""
             require_free(change.db)
             if stored.get(change.db) != schedule:
                 raise Conflict("the schedule has changed")
@@ -259,23 +298,30 @@ class UpdateScheduler:
         return True
 
     def _refuse_failed_kernel(self, host: Host) -> None:
-        """The update would refuse it too, but that failure would suspend the schedule."""
+        """Raise `BlockedByChecks` if the host would boot a kernel that has failed before.
+
+        The update would refuse it too, but that failure would suspend the schedule.
+        """
         last = self.pending.last(host)
-        found = last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
-        if checks := self.pending.check_kernel(host.hostname, found, unattended=True):
+        updates = last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
+        if checks := self.pending.check_kernel(host.hostname, updates, unattended=True):
             raise BlockedByChecks(checks[0].message, checks)
 
     async def _has_work(self, host: Host, request: ClusterUpdateRequest) -> bool:
-        """Also if that is unknown. A member that is busy was not asked."""
+        """Whether the host has updates to install, or a due reboot that the schedule may do.
+
+        It is also true if that is unknown, as for a node that is busy and therefore was not asked.
+        """
         last = self.pending.last(host)
-        found = last.updates if last is not None else None
-        if not is_current(found) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
+        updates = last.updates if last is not None else None
+        if not is_current(updates) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
             return True
-        is_due = isinstance(found, Updates) and bool(found.restart_due)
+        is_due = isinstance(updates, Updates) and bool(updates.restart_due)
         return is_due and (await self.rollout_runner.unattended(host, request)).restart_hosts
 
 
 def _why_missed(window: Opening, db: Db) -> str:
+    """Return why the update of a closed window did not start or complete, or an empty text if it is fine."""
     if window.name not in stored.used(db):
         return f"no update started in the window of {window.name}"
     run = stored.run_in(db, window)
@@ -283,10 +329,12 @@ def _why_missed(window: Opening, db: Db) -> str:
 
 
 def _unknown_zone(schedule: Schedule) -> str:
+    """Return an error if this machine does not know the schedule's time zone, or else an empty text."""
     if schedule.timezone is None or zone_named(schedule.timezone):
         return ""
     return f"provd's machine does not know the time zone {schedule.timezone}. Run `apt install tzdata` there"
 
 
 def _note_change(change: Change, message: str) -> None:
+    """Add a line about a change of the schedule to the activity log."""
     change.note(NewActivity(event=Event.CLUSTER_SCHEDULE_CHANGED, message=message))

@@ -1,4 +1,4 @@
-"""Checks the request for an update, a restart or a maintenance, and starts it. See `kinds/update.py`."""
+"""Checks the request for an update, a reboot or a maintenance, and starts it. See `operation.py`."""
 
 from typing import Annotated
 
@@ -51,15 +51,17 @@ class ClusterRestartRequest(_GuestRequest):
 
     @property
     def restart_hosts(self) -> bool:
+        """Always true, because rebooting is the purpose of this request. It is a part of `NodeOptions`."""
         return True
 
     @property
     def restore(self) -> Restore:
-        """A restart restores nothing."""
+        """The default, which `NodeOptions` requires. A reboot restores nothing."""
         return Restore.ESSENTIALS
 
     @property
     def accept_untested(self) -> tuple[Untested, ...]:
+        """Always empty, because only a rebuild needs this consent. It is a part of `NodeOptions`."""
         return ()
 
 
@@ -72,92 +74,111 @@ class ClusterUpdateRequest(UpdateRequest):
 
     @property
     def restore(self) -> Restore:
-        """An update restores nothing."""
+        """The default, which `NodeOptions` requires. An update restores nothing."""
         return Restore.ESSENTIALS
 
     @property
     def accept_untested(self) -> tuple[Untested, ...]:
+        """Always empty, because only a rebuild needs this consent. It is a part of `NodeOptions`."""
         return ()
 
 
 def _unpins(request: RestartRequest | NodeOptions) -> bool:
+    """Whether this is a request to reboot one node that asks to try the newest kernel in spite of a pin."""
     return isinstance(request, RestartRequest) and request.unpin_kernel
 
 
 def _choice(request: _GuestRequest | NodeOptions) -> GuestChoice:
+    """Return what the request allows for guests that cannot migrate live."""
     return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
 
 
 @frozen(eq=False)
 class RestartStarter:
+    """Checks and starts the reboot of a node."""
+
     checks: NodeChecks
     operations: Operations
 
     async def check_node(
         self, host_id: HostId, options: RestartRequest | NodeOptions
     ) -> tuple[PreflightReport, Facts]:
-        found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
-        return found.report, found.facts
+        """Check whether the node can reboot, and return the report with its facts. It starts nothing."""
+        checked = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
+        return checked.report, checked.facts
 
     async def start_node(self, host_id: HostId, by: str, options: RestartRequest | NodeOptions) -> Operation:
-        """Raises `BlockedByChecks`."""
-        found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
-        return await _start(self.operations, Kind.RESTART, found, by, drain=found.drains, restart=True)
+        """Check the node, and start the operation that reboots it. Raises `BlockedByChecks`."""
+        checked = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
+        return await _start(self.operations, Kind.RESTART, checked, by, drain=checked.drains, restart=True)
 
 
 @frozen(eq=False)
 class UpdateStarter:
+    """Checks and starts the update of a node, and the start and end of its maintenance."""
+
     checks: NodeChecks
     operations: Operations
 
     async def check(self, host_id: HostId, request: UpdateRequest | NodeOptions) -> CheckedNode:
+        """Check whether the node can be updated as requested.
+
+        It downloads the package lists, and starts nothing.
+        """
         return await self.checks.update(host_id, _choice(request), restart=request.restart_hosts)
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
-        found = await self.check(host_id, options)
-        return found.report, found.facts
+        """Check whether the node can be updated, and return the report with its facts. It starts nothing."""
+        checked = await self.check(host_id, options)
+        return checked.report, checked.facts
 
     async def start_node(self, host_id: HostId, by: str, options: UpdateRequest | NodeOptions) -> Operation:
-        """Raises `BlockedByChecks`, like the following methods."""
-        found = await self.check(host_id, options)
+        """Check the node, and start the operation that updates it. Raises `BlockedByChecks`."""
+        checked = await self.check(host_id, options)
         return await _start(
             self.operations,
             Kind.UPDATE,
-            found,
+            checked,
             by,
-            drain=found.drains,
+            drain=checked.drains,
             restart=options.restart_hosts,
             is_scheduled=isinstance(options, Rollout) and options.is_scheduled,
         )
 
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
-        found = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
-        return await _start(self.operations, Kind.MAINTENANCE, found, by)
+        """Check the node, and start the operation that puts it into maintenance. Raises `BlockedByChecks`."""
+        checked = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
+        return await _start(self.operations, Kind.MAINTENANCE, checked, by)
 
     async def end_maintenance(self, host_id: HostId, by: str) -> Operation:
+        """Check the node, and start the operation that returns it to service. Raises `BlockedByChecks`."""
         return await _start(self.operations, Kind.RETURN, await self.checks.end_maintenance(host_id), by)
 
 
 async def _start(
     operations: Operations,
     kind: Kind,
-    found: CheckedNode,
+    checked: CheckedNode,
     by: str,
     *,
     is_scheduled: bool = False,
     drain: bool = True,
     restart: bool = False,
 ) -> Operation:
-    found.report.raise_if_blocked()
+    """Start an operation on a checked node, with options from its checks. Raises `BlockedByChecks`.
+
+    `drain` says whether its guests move away, and `restart` whether it may reboot.
+    """
+    checked.report.raise_if_blocked()
     options = UpdateOptions(
-        member=found.facts.member,
+        member=checked.facts.member,
         drain=drain,
-        guests=Guests.chosen(move=True, restart=found.choice.restart_guests),
-        safeguards=Safeguards(ceph=found.updates.ceph),
-        replication=bool(jobs_of(found.facts)),
+        guests=Guests.chosen(move=True, restart=checked.choice.restart_guests),
+        safeguards=Safeguards(ceph=checked.updates.ceph),
+        replication=bool(jobs_of(checked.facts)),
         is_scheduled=is_scheduled,
         may_restart=restart,
-        shut_down_guests=found.choice.shut_down_guests,
-        unpin_kernel=found.unpins,
+        shut_down_guests=checked.choice.shut_down_guests,
+        unpin_kernel=checked.unpins,
     )
-    return await operations.start(found.report.host_id, kind, by, options)
+    return await operations.start(checked.report.host_id, kind, by, options)

@@ -19,19 +19,25 @@ from provd.store.updates import pending as updates
 from provd.system.polling import Pauses
 
 ANSWER_SECONDS = 600.0
-"""The member may not answer for so long, while apt restarts its network or its SSH server."""
+"""How long the node may not answer, while apt restarts its network or its SSH server."""
 POLL_SECONDS = 5.0
 RUNS_ON = "If apt has started on {node}, it runs to its end. provd never interrupts it."
+"""The sentence for the cancel dialog of a step that runs apt."""
 REPAIR = f"On {{node}}, read /var/log/apt/term.log. {FINISH_PACKAGES} Then update it again."
+"""The advice after apt has failed."""
 
 
 async def apt_obstacle(context: Context) -> str | None:
-    """None: no packages are being installed on the member."""
+    """Return a message that apt is busy on the node, or None if no packages are being installed there."""
     done = await context.run(commands.idle_command())
     return f"apt is busy on {context.node}: {done.last_lines}" if done.exit_status != 0 else None
 
 
 async def wait_for_apt(context: Context) -> None:
+    """Wait until no packages are being installed on the node.
+
+    Raises `DeadlinePassed` if that takes too long.
+    """
     pauses, reported = Pauses(POLL_SECONDS), ""
     with trio.move_on_after(commands.LOCK_SECONDS) as waiting:
         while reason := await apt_obstacle(context):
@@ -44,11 +50,16 @@ async def wait_for_apt(context: Context) -> None:
 
 
 def _logged(context: Context) -> int:
+    """Return how many lines of apt's output are already in the operation's log."""
     return update_progress(context).logged_lines
 
 
 async def read_log(context: Context, *, wait: bool = True) -> Log | None:
-    """None: the installation has not started, or the member has restarted since."""
+    """Read the state of this operation's apt, and the lines of its output that are not logged yet.
+
+    Returns None if the installation has not started, or the node has rebooted since. With `wait`, the node
+    waits briefly for new output. Raises `DeadlinePassed` if it does not answer.
+    """
     with trio.move_on_after(ANSWER_SECONDS):
         done = await context.run(commands.log_command(context.run_name, _logged(context), wait=wait))
         return None if done.exit_status == commands.NOT_STARTED else parse_log(done)
@@ -61,7 +72,10 @@ async def has_started(context: Context) -> bool:
 
 
 async def finish(context: Context, seconds: float) -> str:
-    """Follow apt to its end. Raises `UpdateFailed` if it fails."""
+    """Copy apt's output to the operation's log until apt ends, and return a note on kept configuration files.
+
+    Raises `UpdateFailed` if apt fails, and `DeadlinePassed` if it still runs after `seconds`.
+    """
     with trio.move_on_after(seconds):
         return await _result(context, await _follow(context))
     raise DeadlinePassed(
@@ -71,18 +85,25 @@ async def finish(context: Context, seconds: float) -> str:
 
 
 async def start(context: Context, found: Updates, *, limited: bool = False) -> None:
+    """Start apt in the background on the node, to install exactly these updates.
+
+    With `limited`, apt obeys the version cap. Raises `UpdateFailed` if it cannot be started.
+    """
     await context.fleet.change(lambda change: updates.set_logged(change.db, context.operation.id, 0))
-    needs_restart = any(one.acts_at_boot for one in found.packages)
+    needs_restart = any(package.acts_at_boot for package in found.packages)
     command = commands.start_command(
         context.run_name, found.digest, needs_restart=needs_restart, limited=limited
     )
-    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a member that does not answer.
+    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a node that does not answer.
         if (done := await context.run(command)).exit_status != 0:
             raise UpdateFailed(f"apt could not be started on {context.node}: {done.last_lines}")
 
 
 async def _follow(context: Context) -> str:
-    """Copy the output to the operation's log. Returns the last state."""
+    """Copy apt's output to the operation's log until apt ends.
+
+    Returns its exit status as text, or `lost` if it was interrupted.
+    """
     while (log := await read_log(context)) is not None:
         if log.lines:
             await _copy(context, log.lines)
@@ -92,6 +113,7 @@ async def _follow(context: Context) -> str:
 
 
 async def _copy(context: Context, lines: Sequence[str]) -> None:
+    """Write these lines of apt's output to the operation's log, and count them as logged."""
     total = _logged(context) + len(lines)
 
     def write(change: Change) -> None:
@@ -103,15 +125,19 @@ async def _copy(context: Context, lines: Sequence[str]) -> None:
 
 
 async def _result(context: Context, state: str) -> str:
+    """Evaluate the end of apt: warn about kept configuration files, and return a note on them, if any.
+
+    Raises `UpdateFailed` with apt's last errors unless `state` is the exit status 0.
+    """
     node = context.node
-    said = (await context.run(commands.summary_command(context.run_name))).stdout
-    kept = re.findall(r"^Configuration file '(.*)'", said, re.MULTILINE)
+    summary = (await context.run(commands.summary_command(context.run_name))).stdout
+    kept = re.findall(r"^Configuration file '(.*)'", summary, re.MULTILINE)
     if kept:
         message = f"kept your version of {', '.join(kept)}. The new one ends in .dpkg-dist"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     if state == "0":
         return "your configuration files were kept" if kept else ""
-    errors = [one_line(line) for line in said.splitlines() if not line.startswith("Configuration file")]
+    errors = [one_line(line) for line in summary.splitlines() if not line.startswith("Configuration file")]
     how = "was interrupted" if state == "lost" else f"failed with exit status {one_line(state)}"
     raise UpdateFailed(f"apt {how} on {node}", evidence=errors[-5:], advice=[REPAIR.format(node=node)])
 

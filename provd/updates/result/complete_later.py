@@ -1,4 +1,4 @@
-"""Completes the result of an update that has ended while apt still ran, or while its node restarted."""
+"""Completes the result of an update that has ended while apt still ran, or while its node rebooted."""
 
 from contextlib import suppress
 from functools import partial
@@ -15,21 +15,26 @@ from provd.updates.result.observe import look
 
 
 async def complete_results(store: Store, host_id: HostId, run: Run) -> None:
-    """What the owner has installed since then does not count for the update."""
+    """Observe the node again, and finalize the results that its ended updates have left open.
+
+    A result stays open while its apt still runs, or if the node does not answer. What the owner has installed
+    since then does not count for the update.
+    """
     for number in store.read(lambda db: results.left_open(db, host_id)):
-        if looks := store.read(partial(results.observations_of, operation_id=number)):
+        if observed := store.read(partial(results.observations_of, operation_id=number)):
             with suppress(ClusterFailed, SshFailed):  # The next check for updates tries again.
-                if not (found := await look(run, looks.run_name, after_apt=True)).is_busy:
-                    await store.write(partial(_complete, number, found))
+                if not (latest := await look(run, observed.run_name, after_apt=True)).is_busy:
+                    await store.write(partial(_complete, number, latest))
 
 
-def _complete(operation_id: OperationId, found: Observation, db: Db) -> None:
-    if (looks := results.observations_of(db, operation_id)) is None:
+def _complete(operation_id: OperationId, latest: Observation, db: Db) -> None:
+    """Store the final result of an update, with the packages or the reboot that it was still waiting for."""
+    if (observed := results.observations_of(db, operation_id)) is None:
         return
     result = results.of(db, operation_id)
-    if looks.awaited is Awaited.APT and found.versions is not None:
-        result = with_boot(with_packages(result, looks.first, found), looks.first, found)
+    if observed.awaited is Awaited.APT and latest.versions is not None:
+        result = with_boot(with_packages(result, observed.first, latest), observed.first, latest)
         result = evolve(result, is_partial=False)
-    elif looks.awaited is Awaited.RESTART and found.boot_id != looks.first.boot_id:
-        result = with_boot(result, looks.first, found)
+    elif observed.awaited is Awaited.RESTART and latest.boot_id != observed.first.boot_id:
+        result = with_boot(result, observed.first, latest)
     results.put(db, operation_id, result)

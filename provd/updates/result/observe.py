@@ -21,27 +21,33 @@ _TASK = re.compile(
 
 
 async def look(run: Run, run_name: str, *, after_apt: bool = False) -> Observation:
-    """`after_apt`: with the packages as that run has left them. Raises `ClusterFailed`."""
-    found = named_facts(await run(shell(_SCRIPT, directory_of(run_name), "after" * after_apt), b""))
-    if not (any(found["boot"]) and any(found["kernel"])):
+    """Read the node's boot ID, kernel, packages and guest tasks. Raises `ClusterFailed`.
+
+    `run_name` names the operation's run of apt. With `after_apt`, the packages are as that run has left them.
+    """
+    facts = named_facts(await run(shell(_SCRIPT, directory_of(run_name), "after" * after_apt), b""))
+    if not (any(facts["boot"]) and any(facts["kernel"])):
         raise ClusterFailed("the node did not report its boot and its kernel")
-    packages = _packages(found["package"]) if "packages" in found["read"] else {}
+    packages = _packages(facts["package"]) if "packages" in facts["read"] else {}
     return Observation(
-        boot_id=found["boot"][0],
-        kernel=one_line(found["kernel"][0]),
+        boot_id=facts["boot"][0],
+        kernel=one_line(facts["kernel"][0]),
         # Without its database, dpkg lists nothing and succeeds.
         versions={name: version for name, (_, version) in packages.items()} or None,
         unfinished=tuple(name for name, (status, _) in packages.items() if status != "installed"),
-        offered=_offered(found["offered"]) if "offered" in found["read"] else None,
-        tasks=_tasks(found["task"]) if "tasks" in found["read"] else None,
-        is_busy=bool(found["busy"]),
-        stops_guests=bool(found["stopping"]),
-        processes=dict(line.partition(" ")[::2] for line in found["process"]),
+        offered=_offered(facts["offered"]) if "offered" in facts["read"] else None,
+        tasks=_tasks(facts["task"]) if "tasks" in facts["read"] else None,
+        is_busy=bool(facts["busy"]),
+        stops_guests=bool(facts["stopping"]),
+        processes=dict(line.partition(" ")[::2] for line in facts["process"]),
     )
 
 
 def _packages(lines: Sequence[str]) -> Mapping[str, tuple[str, str]]:
-    """The status and the version. As in apt, only the name of a foreign package has its architecture."""
+    """Parse dpkg's list into the status and version of each installed or half-installed package, by name.
+
+    As in apt, only the name of a foreign package has its architecture.
+    """
     rows = [words for line in lines if len(words := one_line(line).split()) == 4]
     native = {"all", *(architecture for _, name, architecture, _ in rows if name == "dpkg")}
     return {
@@ -52,23 +58,31 @@ def _packages(lines: Sequence[str]) -> Mapping[str, tuple[str, str]]:
 
 
 def _offered(lines: Sequence[str]) -> Mapping[str, str]:
-    found: dict[str, str] = {}
+    """Map each configuration file to the identity of the new versions that packages have put beside it.
+
+    Each line has an identity and the path of such a version, like `/etc/x.conf.dpkg-dist`.
+    """
+    offered: dict[str, str] = {}
     for identity, _, path in sorted(one_line(line).partition(" ") for line in lines):
         own = path.rpartition(".")[0]
-        found[own] = f"{found.get(own, '')} {identity}"  # Both dpkg and ucf can have left a version.
-    return found
+        offered[own] = f"{offered.get(own, '')} {identity}"  # Both dpkg and ucf can have left a version.
+    return offered
 
 
 def _tasks(lines: Sequence[str]) -> tuple[GuestTask, ...]:
-    found: dict[str, GuestTask] = {}
-    for one in filter(None, map(_TASK.match, lines)):
-        found.pop(one["upid"], None)  # Within a second, the order of the index counts.
-        found[one["upid"]] = GuestTask(
-            upid=one["upid"],
-            vmid=int(one["vmid"]),
-            verb=one["verb"],
-            began=int(one["began"], 16),
-            ended=int(one["ended"], 16) if one["ended"] else None,
-            succeeded=bool(one["succeeded"]),
+    """Parse lines of the node's task log into the tasks that start, stop or migrate guests, oldest first.
+
+    The last line about a task counts.
+    """
+    tasks: dict[str, GuestTask] = {}
+    for match in filter(None, map(_TASK.match, lines)):
+        tasks.pop(match["upid"], None)  # Within a second, the order of the index counts.
+        tasks[match["upid"]] = GuestTask(
+            upid=match["upid"],
+            vmid=int(match["vmid"]),
+            verb=match["verb"],
+            began=int(match["began"], 16),
+            ended=int(match["ended"], 16) if match["ended"] else None,
+            succeeded=bool(match["succeeded"]),
         )
-    return tuple(sorted(found.values(), key=lambda one: one.began))
+    return tuple(sorted(tasks.values(), key=lambda task: task.began))

@@ -1,4 +1,4 @@
-"""Disarms HA while a restart costs the quorum. Otherwise its watchdog resets the members that stay."""
+"""Disarms HA while a reboot costs the quorum. Otherwise its watchdog resets the nodes that stay."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -18,13 +18,17 @@ from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
 SWITCH_SECONDS = 300.0
-"""20 s were measured, but HA first ends its migrations, and may have to choose a master."""
+"""How long HA may take to disarm or arm.
+
+20 s were measured, but HA first ends its migrations, and may have to choose a master.
+"""
 
 ARM = "ha-manager crm-command arm-ha"
 DISARM = "ha-manager crm-command disarm-ha freeze"
 
 
-async def _until(context: Context, *, disarmed: bool) -> bool:
+async def _wait_for_ha(context: Context, *, disarmed: bool) -> bool:
+    """Wait until HA is disarmed, or is not any more, as `disarmed` says. Return False after a timeout."""
     pauses = Pauses(POLL_SECONDS)
     with trio.move_on_after(SWITCH_SECONDS):
         while True:
@@ -36,7 +40,11 @@ async def _until(context: Context, *, disarmed: bool) -> bool:
 
 
 async def _disarm(context: Context) -> str:
-    """HA that the owner has disarmed stays so."""
+    """Disarm HA in the whole cluster if it is armed, and wait until it has released its watchdogs.
+
+    Arming it again becomes an unfinished step. HA that the owner has disarmed stays so. Raises
+    `DeadlinePassed`.
+    """
     if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
         return "HA resets no node"
     await context.mark_unfinished(
@@ -44,7 +52,7 @@ async def _disarm(context: Context) -> str:
     )
     await context.services.admin.run(DISARM)
     await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
-    if not await _until(context, disarmed=True):
+    if not await _wait_for_ha(context, disarmed=True):
         raise DeadlinePassed(
             f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not restarted.",
             advice=["Look at `ha-manager status`."],
@@ -54,13 +62,14 @@ async def _disarm(context: Context) -> str:
 
 
 async def _arm(context: Context) -> str:
+    """Arm HA again if provd has disarmed it, and wait for that. Raises `Incomplete` if it stays disarmed."""
     if not context.has_unfinished(ARM_HA.name):
         return "provd has not disarmed it"
-    # Another member may count on it for its own restart.
+    # Another node may need HA to stay disarmed for its own reboot.
     await context.services[MembershipLock].acquire(context.operation)
     try:
         await context.services.admin.run(ARM)
-        problem = "" if await _until(context, disarmed=False) else "it does not react"
+        problem = "" if await _wait_for_ha(context, disarmed=False) else "it does not react"
     except ClusterFailed as exc:
         problem = str(exc)
     await context.services[MembershipLock].release(context.operation)
@@ -71,7 +80,7 @@ async def _arm(context: Context) -> str:
 
 
 def _may_arm(context: Context) -> bool:
-    """Not while the member may still go down."""
+    """Whether a clean-up should arm HA: provd has disarmed it, and no reboot of the node is under way."""
     progress = update_progress(context)
     return context.has_unfinished(ARM_HA.name) and (
         progress.before_restart is None or context.has_done("wait_for_boot")
@@ -79,13 +88,15 @@ def _may_arm(context: Context) -> bool:
 
 
 async def _undo(context: Context) -> None:
+    """Arm HA again after a failure or cancellation, unless the node may still go down."""
     if _may_arm(context):
-        with suppress(Incomplete):  # The leftover stays.
+        with suppress(Incomplete):  # The step stays unfinished.
             await _arm(context)
             await context.resolve(ARM_HA.name)
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence for the cancel dialog: whether HA is armed again, or may stay disarmed."""
     if _may_arm(context):
         yield "provd arms HA again."
     elif context.has_unfinished(ARM_HA.name):

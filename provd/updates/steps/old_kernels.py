@@ -1,4 +1,4 @@
-"""Removes the old kernels of a member whose present boot is verified. A failure is only a warning."""
+"""Removes the old kernels of a node whose present boot is verified. A failure is only a warning."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -21,16 +21,24 @@ REMOVE_SECONDS = 1800.0
 
 
 def _last_report(context: Context) -> Updates:
-    """Only the stored report knows the previous kernel."""
+    """Return the node's updates from its stored report, or empty ones if there is no usable report.
+
+    Only the stored report knows the previous kernel.
+    """
     last = context.services[NodeChecks].pending.last(context.host)
     return last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
 
 
 def _names(kernels: Sequence[Kernel]) -> str:
-    return ", ".join(one.release for one in kernels)
+    """Return the releases of the kernels, separated by commas."""
+    return ", ".join(kernel.release for kernel in kernels)
 
 
 async def _remove(context: Context) -> str:
+    """Remove the node's old kernels unless an earlier step has failed, and return a text about the result.
+
+    If the removal fails or takes too long, that is only logged as a warning.
+    """
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     if any(row.outcome is Outcome.FAILED for row in rows):
         return "all stay, because a step has failed"
@@ -38,7 +46,7 @@ async def _remove(context: Context) -> str:
         return "there are none"
     try:
         with trio.fail_after(REMOVE_SECONDS):
-            return await _remove_and_look(context)
+            return await _remove_and_verify(context)
     except (OutsideFailed, trio.TooSlowError) as exc:
         why = str(exc).rstrip(".") or "dpkg still runs"
     with suppress(UpdateFailed):  # The pages show what dpkg has left.
@@ -48,15 +56,19 @@ async def _remove(context: Context) -> str:
     return message
 
 
-async def _remove_and_look(context: Context) -> str:
+async def _remove_and_verify(context: Context) -> str:
+    """Purge the old kernels, or wait for a purge that has begun, and return the releases that are gone.
+
+    Raises `UpdateFailed` if one of them is still installed.
+    """
     name = f"{context.run_name}-kernels"
     if not await remove.wait(context.ask, name):
-        found = await read_updates(context, refresh=False)
-        await remove.begin(context.ask, name, found.kernel, _last_report(context).old_kernels)
+        updates = await read_updates(context, refresh=False)
+        await remove.begin(context.ask, name, updates.kernel, _last_report(context).old_kernels)
         await remove.wait(context.ask, name)
     chosen = _last_report(context).old_kernels
-    left = {one.release for one in (await read_updates(context, refresh=False)).kernels}
-    if stayed := [one for one in chosen if one.release in left]:
+    installed = {kernel.release for kernel in (await read_updates(context, refresh=False)).kernels}
+    if stayed := [kernel for kernel in chosen if kernel.release in installed]:
         raise UpdateFailed(f"it still has {_names(stayed)}")
     if chosen:
         await context.report(Event.UPDATE_NOTE, f"removed these old kernels: {_names(chosen)}")
@@ -64,6 +76,7 @@ async def _remove_and_look(context: Context) -> str:
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence for the cancel dialog: a running removal of kernels is not interrupted."""
     yield f"If dpkg removes old kernels from {context.node}, it runs to its end."
 
 

@@ -1,4 +1,4 @@
-"""Installs the updates of a member. apt runs detached there, and provd only follows its output."""
+"""Installs the updates of a node. apt runs detached there, and provd only follows its output."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -36,25 +36,36 @@ UNFINISHED = "provd has not seen its update succeed. Update it again, which wait
 
 
 async def read_updates(context: Context, *, refresh: bool) -> Updates:
-    found = await context.services[NodeChecks].pending.ask(context.host, refresh=refresh)
-    if isinstance(found, str):
-        raise UpdateFailed(f"provd could not ask {context.node} for its updates: {found}")
-    return found
+    """Read, store and return the pending updates of the operation's node.
+
+    With `refresh`, the node downloads its package lists first. Raises `UpdateFailed` if it does not answer.
+    """
+    answer = await context.services[NodeChecks].pending.ask(context.host, refresh=refresh)
+    if isinstance(answer, str):
+        raise UpdateFailed(f"provd could not ask {context.node} for its updates: {answer}")
+    return answer
 
 
 def refuse_if_blocked(checks: Sequence[Check], prefix: str = "") -> None:
-    if blocked := [one for one in checks if one.blocks]:
-        cause = prefix + " ".join(one.message for one in blocked)
-        raise UpdateFailed(cause, advice=[one.advice for one in blocked if one.advice])
+    """Raise `UpdateFailed` with the messages and advice of the checks that block, if there are any."""
+    if blocked := [check for check in checks if check.blocks]:
+        cause = prefix + " ".join(check.message for check in blocked)
+        raise UpdateFailed(cause, advice=[check.advice for check in blocked if check.advice])
 
 
 def _checks(context: Context, found: Updates) -> list[Check]:
+    """Return the checks of the pending updates, and of a new kernel that has failed before."""
     pending, unattended = context.services[NodeChecks].pending, update_progress(context).is_scheduled
     kernel = pending.check_kernel(context.node, found, unattended=unattended)
     return [*check_updates(context.node, found), *kernel]
 
 
 async def _check(context: Context) -> str:
+    """Wait until apt is idle, refresh the node's pending updates, and check them.
+
+    Warnings are logged, and a blocker raises `UpdateFailed`. A scheduled update also refuses to go on after
+    another one has failed. Returns a text with the number of packages.
+    """
     if update_progress(context).is_scheduled:  # It may have waited for the one that has failed.
         context.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
@@ -62,14 +73,17 @@ async def _check(context: Context) -> str:
     found = await read_updates(context, refresh=True)
     checks = _checks(context, found)
     refuse_if_blocked(checks)
-    for one in checks:
-        if one.result is Result.WARNING:
-            await context.report(Event.UPDATE_NOTE, one.message, Level.WARNING)
+    for check in checks:
+        if check.result is Result.WARNING:
+            await context.report(Event.UPDATE_NOTE, check.message, Level.WARNING)
     return f"packages to change: {len(found.packages)}"
 
 
 async def _wait_for_download(context: Context) -> str:
-    """Returns apt's errors."""
+    """Wait until the node's background download of packages has ended, and return apt's errors, if any.
+
+    Raises `DeadlinePassed`.
+    """
     has_waited = False
     with trio.move_on_after(INSTALL_SECONDS):
         while (errors := await download.outcome(context.run)) is None:
@@ -83,12 +97,15 @@ async def _wait_for_download(context: Context) -> str:
 
 
 async def _download(context: Context) -> str:
-    """Before any guest moves. An update of the cluster has begun this on all members at once."""
+    """Download the node's pending packages, if any are missing, and wait for that. Raises `UpdateFailed`.
+
+    This happens before any guest moves. An update of the cluster has begun it on all nodes at once.
+    """
     report = context.services[NodeChecks].pending.last(context.host)
     found = report.updates if report is not None else ""
     if isinstance(found, Updates) and not (found.packages and found.download):
         return "it has all packages"
-    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a member that does not answer.
+    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a node that does not answer.
         await download.begin(context.run)
     if errors := await _wait_for_download(context):
         raise UpdateFailed(f"apt could not download the packages of {context.node}: {errors}")
@@ -96,7 +113,11 @@ async def _download(context: Context) -> str:
 
 
 async def _install(context: Context) -> str:
-    """It holds the membership lock, because packages restart corosync and pve-cluster."""
+    """Check the updates again, record what works on the node, start apt, and follow it to its end.
+
+    If this operation has started apt already, it only follows it. It takes the membership lock, because
+    packages restart corosync and pve-cluster.
+    """
     await context.services[MembershipLock].acquire(context.operation)
     if not await has_started(context):
         found = await read_updates(context, refresh=False)
@@ -113,7 +134,10 @@ async def _install(context: Context) -> str:
 
 
 async def _undo_install(context: Context) -> None:
-    """Nothing is undone. The leftover stays unless apt has succeeded."""
+    """Clear the unfinished installation step if apt has succeeded after all.
+
+    Nothing is undone on the node.
+    """
     if context.has_unfinished(INSTALL_UPDATES.name):
         with trio.move_on_after(10), suppress(ClusterFailed):
             if (log := await read_log(context, wait=False)) is not None and log.state == "0":
@@ -121,6 +145,7 @@ async def _undo_install(context: Context) -> None:
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the cancel dialog's sentence that apt is not interrupted, unless the installation is done."""
     if not context.has_done(INSTALL_UPDATES.name):
         yield RUNS_ON.format(node=context.node)
 

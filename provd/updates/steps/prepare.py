@@ -1,4 +1,4 @@
-"""Prepares a member that stays in its cluster to be off for a while."""
+"""Prepares a node that stays in its cluster to be off for a while."""
 
 from collections.abc import Iterator
 
@@ -18,14 +18,19 @@ from provd.operations.step import Step, Undo
 from provd.store.cluster import maintenance
 
 READY_SECONDS = 1800.0
-"""How long it waits until the cluster can do without the member."""
+"""How long a step waits until the node is ok to stop."""
 
 
 async def _wait_for_turn(context: Context) -> None:
+    """Wait until the updates, reboots and maintenance operations that began before this one have ended."""
     await context.services[Gate].wait_for_turn(context, earlier_turn)
 
 
-async def _hold_ceph(context: Context) -> None:
+async def _set_noout(context: Context) -> None:
+    """Wait until Ceph can do without the node, then set `noout` for its OSDs so that their data stays.
+
+    Clearing the flag becomes an unfinished step.
+    """
     node = context.node
     if osds := await steps.until_ceph_agrees(context):
         await context.mark_unfinished(steps.END_NOOUT.name, steps.NOOUT_IS_SET)
@@ -35,11 +40,16 @@ async def _hold_ceph(context: Context) -> None:
 
 
 def _clears_noout(context: Context) -> bool:
+    """Whether a clean-up should clear `noout`: provd has set it, and the node is not in maintenance."""
     is_on = context.store.read(lambda db: maintenance.is_on(db, context.host_id))
     return context.has_unfinished(steps.END_NOOUT.name) and not is_on
 
 
-async def _undo_hold(context: Context) -> str | None:
+async def _undo_noout(context: Context) -> str | None:
+    """Clear `noout` after a failure or cancellation, unless the node is in maintenance.
+
+    Returns the error if that fails, and otherwise None.
+    """
     if _clears_noout(context):
         try:
             await steps.END_NOOUT.do(context)
@@ -49,16 +59,21 @@ async def _undo_hold(context: Context) -> str | None:
     return None
 
 
-def _hold_on_cancel(context: Context) -> Iterator[str]:
+def _noout_on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence for the cancel dialog that `noout` is cleared, if it will be."""
     if _clears_noout(context):
         yield f"provd clears `noout` for {context.node}."
 
 
 async def _confirm_empty(context: Context) -> str:
-    """It keeps the membership lock until the operation ends, so the next one knows that it may be off."""
+    """Wait until the drained node is ok to stop, then log and return whether the owner may shut it down.
+
+    It warns against that if the votes are a problem. It keeps the membership lock until the operation ends,
+    so the next one knows that the node may be off.
+    """
     checks = (await context.services[Gate].wait(context, seconds=READY_SECONDS)).checks
     if problem := " ".join(
-        one.message for one in checks if one.name in VOTES and one.result is not Result.OK
+        check.message for check in checks if check.name in VOTES and check.result is not Result.OK
     ):
         message, level = (
             f"no guest runs on {context.node}, but do not switch it off: {problem}",
@@ -75,9 +90,9 @@ MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Migrate its running gues
 HOLD_CEPH = Step(
     name=WAITS_FOR_CEPH,
     title="Set noout in Ceph",
-    do=_hold_ceph,
-    when=lambda it: it.options.safeguards.ceph,
-    undo=Undo(_undo_hold, 30),
-    on_cancel=_hold_on_cancel,
+    do=_set_noout,
+    when=lambda situation: situation.options.safeguards.ceph,
+    undo=Undo(_undo_noout, 30),
+    on_cancel=_noout_on_cancel,
 )
 CONFIRM_EMPTY = Step(name=maintenance.CONFIRM, title="Verify that no guest runs", do=_confirm_empty)

@@ -1,4 +1,4 @@
-"""Restarts a member, waits for it, and looks at its kernel. The member keeps its entry in the cluster."""
+"""Reboots a node, waits for it, and checks its kernel. The node keeps its entry in the cluster."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -29,20 +29,27 @@ from provd.updates.steps import packages, prepare, result, verify
 
 BOOT_SECONDS = 1800.0
 HANG_SECONDS = 900.0
-"""A slow server, the trial of a kernel without a network, and the boot after it all fit into this time."""
+"""How long a rebooting node may be silent before it counts as hanging.
+
+A slow server, the trial of a kernel without a network, and the boot after it all fit into this time.
+"""
 OFFLINE_SECONDS = 60.0
 POLL_SECONDS = 2.0
 SLOW_SECONDS = 600.0
-"""For a command that writes to the boot partitions."""
+"""The time limit for a command that writes to the boot partitions."""
 
 
 async def has_restarted(context: Context, before: Running) -> bool:
-    """Raises `ClusterFailed`."""
+    """Whether the node has another boot ID than in `before`. Raises `ClusterFailed`."""
     return (await restart_of(context).progress()).boot_id != before.boot_id
 
 
 async def _restart(context: Context) -> None:
-    """It holds the membership lock until the member is verified."""
+    """Wait until the node is ok to stop, set up the trial of its kernel, and request its reboot.
+
+    If the operator has allowed it, the remaining guests are shut down first. A repeated call requests no
+    second reboot. The operation holds the membership lock until the node is verified.
+    """
     node, restart = context.node, restart_of(context)
     if (before := update_progress(context).before_restart) is not None:  # provd was restarted.
         try:
@@ -72,27 +79,34 @@ async def _restart(context: Context) -> None:
 
 
 async def _arm(context: Context) -> None:
+    """Set up the trial of a new kernel on the node, store its fallback, and log it.
+
+    It logs a warning if a new kernel has no fallback.
+    """
     cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
     others = cluster.without_node(context.node).nodes
-    peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
+    peers = [str(address) for node in others for address in (node.address, *node.links.values()) if address]
     progress, ask = update_progress(context), partial(context.ask, seconds=SLOW_SECONDS)
     unpin_for = progress.next_kernel if progress.unpin_kernel else ""
-    found = await kernel_trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
-    if found.is_unprotected:
-        message = f"if kernel {found.new_kernel} fails, it cannot return to {found.old_kernel} by itself"
+    trial = await kernel_trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
+    if trial.is_unprotected:
+        message = f"if kernel {trial.new_kernel} fails, it cannot return to {trial.old_kernel} by itself"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
-    elif found.state is kernel_trial.State.ARMED:
+    elif trial.state is kernel_trial.State.ARMED:
         await context.fleet.change(
             lambda change: pending.set_trial(
-                change.db, context.operation.id, found.old_kernel, reset_helps=found.reset_helps
+                change.db, context.operation.id, trial.old_kernel, reset_helps=trial.reset_helps
             )
         )
-        message = f"it tries kernel {found.new_kernel}, and without a network returns to {found.old_kernel}"
+        message = f"it tries kernel {trial.new_kernel}, and without a network returns to {trial.old_kernel}"
         await context.report(Event.UPDATE_NOTE, message)
 
 
 async def _withdraw(context: Context, before: Running) -> bool:
-    """False: it restarts, or has. Raises `ClusterFailed`."""
+    """Call off the requested reboot and its kernel trial. Return False if the node reboots or has rebooted.
+
+    Raises `ClusterFailed`.
+    """
     if not await restart_of(context).withdraw(before.boot_id):
         return False
     await kernel_trial.end(partial(context.ask, seconds=SLOW_SECONDS))
@@ -101,13 +115,16 @@ async def _withdraw(context: Context, before: Running) -> bool:
 
 
 async def _is_offline(context: Context) -> bool:
-    """By the word of another member. Raises `ClusterFailed`."""
+    """Whether another node reports this one as offline, or does not list it. Raises `ClusterFailed`."""
     entry = (await context.services.admin.cluster(None, avoid=context.avoided_node)).node(context.node)
     return entry is None or not entry.online
 
 
 async def _undo_restart(context: Context) -> None:
-    """Keep the lock until the cluster has seen the member go, so that nobody counts on its vote."""
+    """Call off the reboot if possible, or else wait until the node is seen offline or has rebooted.
+
+    That keeps the lock for up to `OFFLINE_SECONDS`, so that nobody counts on the node's vote.
+    """
     before, pauses = update_progress(context).before_restart, Pauses(POLL_SECONDS)
     if before is None or context.has_done(WAIT_FOR_BOOT.name):
         return
@@ -123,22 +140,29 @@ async def _undo_restart(context: Context) -> None:
 
 
 def _restart_if_skipped(context: Context) -> str:
+    """Return the warning that the node may still reboot if the undo is skipped. Empty once it has booted."""
     return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still restart."
 
 
 def _restart_on_cancel(context: Context) -> Iterator[str]:
+    """Yield the cancel dialog's sentence that a shutdown of the node's guests goes on, if one has begun."""
     if context.has_unfinished(shutdown.START_AGAIN.name):
         yield f"{context.node} goes on to shut its guests down, and then starts them again."
 
 
 async def _wait_for_boot(context: Context) -> None:
+    """Wait until the node answers with a new boot ID. A node that hangs may be reset once.
+
+    Raises `Incomplete` if the reboot was refused or has not begun, and `DeadlinePassed` if the node does not
+    come back.
+    """
     node, before = context.node, update_progress(context).before_restart
     if before is None:  # provd was restarted after the refusal.
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
     await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
     seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.unfinished_starts(context))
-    with trio.move_on_after(seconds) as patience:
+    with trio.move_on_after(seconds) as timeout:
         while True:
             try:
                 progress = await restart_of(context).progress()
@@ -148,7 +172,7 @@ async def _wait_for_boot(context: Context) -> None:
             except ClusterFailed as exc:
                 seen = str(exc)
                 if trio.current_time() - silent_since >= HANG_SECONDS and await _reset_once(context):
-                    patience.deadline = trio.current_time() + BOOT_SECONDS
+                    timeout.deadline = trio.current_time() + BOOT_SECONDS
             else:
                 if progress.boot_id != before.boot_id:
                     return
@@ -166,7 +190,11 @@ async def _wait_for_boot(context: Context) -> None:
 
 
 async def _reset_once(context: Context) -> bool:
-    """Only if that brings the old kernel. A member that provd merely cannot reach may run guests."""
+    """Reset a hanging node through its power control, at most once per operation. Return whether it did.
+
+    It does so only if that brings back the old kernel. A node that provd merely cannot reach may run guests,
+    so the others must see it offline. The only node is not reset if it had guests to shut down.
+    """
     power, host, read = context.services[NetworkStart].power, context.host, context.store.read
     was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
     if was_reset or not update_progress(context).reset_helps:
@@ -191,6 +219,7 @@ async def _reset_once(context: Context) -> bool:
 
 
 def _console_advice(context: Context) -> Iterator[str]:
+    """Yield the advice for a node that has not come back from its reboot, beginning with its console."""
     progress = update_progress(context)
     if not progress.old_kernel:
         yield "Look at its console."
@@ -204,15 +233,21 @@ def _console_advice(context: Context) -> Iterator[str]:
 
 
 async def _check_kernel(context: Context) -> str:
+    """End the kernel trial after a reboot, and return the kernel that the node runs.
+
+    Raises `Incomplete` if the node has fallen back to the old kernel, or runs another one than expected.
+    """
     node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
     if (progress := update_progress(context)).before_restart is None:
         return "it was not restarted"
-    found, now = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
-    if now.kernel == progress.old_kernel:
-        journal = f" Its journal says: {' '.join(found.journal)}" if found.journal else ""
-        pinned = f", which stays pinned until `provd host restart --unpin-kernel {node}`" * now.kernel_pinned
+    trial, current = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
+    if current.kernel == progress.old_kernel:
+        journal = f" Its journal says: {' '.join(trial.journal)}" if trial.journal else ""
+        pinned = (
+            f", which stays pinned until `provd host restart --unpin-kernel {node}`" * current.kernel_pinned
+        )
         message = (
-            f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
+            f"kernel {progress.next_kernel} did not work, so {node} has returned to {current.kernel}{pinned}."
         )
         failure = context.incomplete(Event.UPDATE_FELL_BACK, f"{message}{journal}")
         await context.fleet.write_pending()
@@ -220,14 +255,15 @@ async def _check_kernel(context: Context) -> str:
         raise failure
     await kernel_trial.end(ask)
     if progress.old_kernel:  # That may have removed the pin of the old kernel only now.
-        now = await packages.read_updates(context, refresh=False)
+        current = await packages.read_updates(context, refresh=False)
     # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
-    if (expected := progress.next_kernel or now.next_kernel) not in ("", now.kernel):
+    if (expected := progress.next_kernel or current.next_kernel) not in ("", current.kernel):
         message = (
-            f"{node} has restarted, but runs kernel {now.kernel} instead of {expected}: check its boot loader"
+            f"{node} has restarted, but runs kernel {current.kernel} instead of {expected}: "
+            "check its boot loader"
         )
         raise context.incomplete(Event.UPDATE_NOTE, message)
-    return now.kernel
+    return current.kernel
 
 
 RESTART_NODE = Step(

@@ -1,4 +1,4 @@
-"""Decides whether a member restarts, and which steps that takes. `reboot.py` has the restart itself."""
+"""Decides whether a node reboots, and which steps that takes. `reboot.py` has the reboot itself."""
 
 from collections.abc import Iterator, Sequence
 from functools import partial
@@ -27,7 +27,8 @@ from provd.updates.steps import fencing, packages, prepare, reboot
 from provd.updates.steps.verify import VERIFY_NODE
 
 
-async def _checks(context: Context, found: Updates) -> Sequence[Check]:
+async def _reboot_checks(context: Context, found: Updates) -> Sequence[Check]:
+    """Run and return the checks whether the node can reboot now, with the options of this operation."""
     departure = context.departure
     assert departure is not None, "it is saved when the operation starts"
     choice = GuestChoice(
@@ -38,67 +39,87 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
     return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
-def _emptying(context: Context) -> list[Step]:
-    """With the steps that undo it."""
-    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if update_progress(context).shut_down_guests else []
+def _drain_steps(context: Context) -> list[Step]:
+    """Return the steps that take the guests off the node in this operation, and that bring them back."""
+    needed = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if update_progress(context).shut_down_guests else []
     if context.departure is not None and context.departure.drain:
-        found += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
-    return found
+        needed += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
+    return needed
 
 
-async def _expect(context: Context) -> str:
-    """Proxmox VE supports a migration only from older packages to newer ones, so guests move first."""
-    found = await packages.read_updates(context, refresh=False)
-    if not (found.packages and found.restart_expected and update_progress(context).may_restart):
+async def _expect_reboot(context: Context) -> str:
+    """Plan to move the guests away before apt, if the update is expected to reboot the node and may do so.
+
+    Proxmox VE supports a migration only from older packages to newer ones, so guests move first. Raises
+    `UpdateFailed` if the node could not reboot.
+    """
+    updates = await packages.read_updates(context, refresh=False)
+    if not (updates.packages and updates.restart_expected and update_progress(context).may_restart):
         return "its guests stay for the installation"
-    packages.refuse_if_blocked(await _checks(context, found), f"{context.node} could not restart. ")
-    await context.include(*(step.name for step in _emptying(context)))
-    return found.restart_expected
+    packages.refuse_if_blocked(await _reboot_checks(context, updates), f"{context.node} could not restart. ")
+    await context.include(*(step.name for step in _drain_steps(context)))
+    return updates.restart_expected
 
 
-async def _decide(context: Context, *, anyway: bool = False) -> str:
+async def _decide_reboot(context: Context, *, anyway: bool = False) -> str:
+    """Decide whether the node reboots, and if so, check that it can and add the steps for it to the plan.
+
+    With `anyway`, it reboots even if that is not due. A due reboot that is not allowed is only logged. A
+    blocker raises `Incomplete`, or `ClusterFailed` with `anyway`. Returns the reason for the decision.
+    """
     node = context.node
     await context.resolve(reboot.WAIT_FOR_BOOT.name)  # That was about an earlier attempt.
-    found = await packages.read_updates(context, refresh=False)
+    updates = await packages.read_updates(context, refresh=False)
     cancelled = context.store.read(lambda db: rollouts.unverified(db, context.host_id))
     await _take_over_installation(context, cancelled)
-    is_wanted = found.restart_due or update_progress(context).unpin_kernel
+    is_wanted = updates.restart_due or update_progress(context).unpin_kernel
     if not is_wanted and await _take_over_restart(context, cancelled):
         return "the cancelled attempt has restarted it"
-    if not found.restart_due and not anyway:
+    if not updates.restart_due and not anyway:
         return "none is needed"
     if not update_progress(context).may_restart:
-        message = f"{node} needs a restart, because {found.restart_due}"
+        message = f"{node} needs a restart, because {updates.restart_due}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
         return message
     await VERIFY_NODE.do(context)  # apt may just have restarted its services, or broken something.
-    checks = await _checks(context, found)
-    if blocked := [one for one in checks if one.blocks]:
-        reasons = " ".join(f"{one.message} {one.advice}".strip() for one in blocked)
+    checks = await _reboot_checks(context, updates)
+    if blocked := [check for check in checks if check.blocks]:
+        reasons = " ".join(f"{check.message} {check.advice}".strip() for check in blocked)
         if anyway:
             raise ClusterFailed(f"provd does not restart {node}. {reasons}")
         message = f"the updates are installed, but {node} cannot restart. {reasons}"
         raise context.incomplete(Event.UPDATE_NOTE, message)
     if update_progress(context).unpin_kernel:
-        found = found.unpinned
+        updates = updates.unpinned
     await context.fleet.change(
-        lambda change: pending.set_next_kernel(change.db, context.operation.id, found.next_kernel)
+        lambda change: pending.set_next_kernel(change.db, context.operation.id, updates.next_kernel)
     )
-    await context.include(*(step.name for step in _steps(context, found, {one.name for one in checks})))
-    return found.restart_due
+    await context.include(
+        *(step.name for step in _reboot_steps(context, updates, {check.name for check in checks}))
+    )
+    return updates.restart_due
 
 
 async def _take_over_installation(context: Context, cancelled: Sequence[pending.Progress]) -> None:
-    """Compare with the state before the first attempt. The owner may have stopped guests since."""
-    if first := next((one.before_apt for one in reversed(cancelled) if one.before_apt), None):
+    """Adopt what worked before the first cancelled attempt ran apt, as the state to verify the node against.
+
+    The guests are those of this attempt, because the owner may have stopped some since.
+    """
+    if first := next((attempt.before_apt for attempt in reversed(cancelled) if attempt.before_apt), None):
         own = update_progress(context).before_apt
         before = evolve(first, guests=own.guests if own is not None else ())
-        await context.fleet.change(lambda it: pending.set_before_apt(it.db, context.operation.id, before))
+        await context.fleet.change(
+            lambda change: pending.set_before_apt(change.db, context.operation.id, before)
+        )
 
 
 async def _take_over_restart(context: Context, cancelled: Sequence[pending.Progress]) -> bool:
-    """Verify a restart whose result nobody has seen: a failed kernel would reach the next member."""
-    last = next((one for one in cancelled if one.before_restart), pending.Progress())
+    """Adopt the reboot of a cancelled attempt, and plan the check of its kernel.
+
+    Returns whether there was such a reboot. Nobody has seen its result, so a failed kernel would reach the
+    next node.
+    """
+    last = next((attempt for attempt in cancelled if attempt.before_restart), pending.Progress())
     before, own = last.before_restart, context.operation.id
     if before is None or not await reboot.has_restarted(context, before):
         return False
@@ -113,15 +134,20 @@ async def _take_over_restart(context: Context, cancelled: Sequence[pending.Progr
     return True
 
 
-def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
-    needed = [*_emptying(context), reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
+def _reboot_steps(context: Context, updates: Updates, checked: set[str]) -> list[Step]:
+    """Return the steps that this reboot needs, also for guests, replication, HA and Ceph where they apply.
+
+    `checked` has the names of the reboot's checks, which show whether replication and the quorum are
+    affected.
+    """
+    needed = [*_drain_steps(context), reboot.RESTART_NODE, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
     if shutdown.LEAVE_HA in needed:
         needed.append(shutdown.START_AGAIN)
     if START_MAINTENANCE in needed and "replication" in checked:
         needed += [replication.SUSPEND_REPLICATION, replication.RESUME_REPLICATION]
     if NO_QUORUM in checked:
         needed += [fencing.DISARM_HA, fencing.ARM_HA]
-    if found.ceph:
+    if updates.ceph:
         needed.append(prepare.HOLD_CEPH)
         if not context.store.read(lambda db: maintenance.is_on(db, context.host_id)):
             needed += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
@@ -129,6 +155,7 @@ def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
 
 
 def _is_unverified(context: Context) -> bool:
+    """Whether the node is still unverified after provd requested its reboot, or ran apt with none planned."""
     progress = update_progress(context)
     is_changed = progress.before_restart is not None or (
         progress.before_apt is not None and not context.plans(reboot.RESTART_NODE.name)
@@ -137,7 +164,11 @@ def _is_unverified(context: Context) -> bool:
 
 
 async def _undo_maintenance(context: Context) -> str | None:
-    """HA must not move services to a member that may be broken."""
+    """End the HA maintenance after a failure or cancellation, and return what is left, if anything.
+
+    It does nothing if ending it has failed already, or if the node is unverified: HA must not move services
+    to a node that may be broken.
+    """
     undo = guests.START_MAINTENANCE.undo
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     was_refused = any(
@@ -147,15 +178,20 @@ async def _undo_maintenance(context: Context) -> str | None:
 
 
 def _maintenance_on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentences for the cancel dialog: whether the node leaves HA maintenance or stays in it."""
     if _is_unverified(context):
         yield f"{context.node} stays in HA maintenance until you update or repair it."
     else:
         yield from guests.START_MAINTENANCE.on_cancel(context)
 
 
-EXPECT_RESTART = Step(name="expect_restart", title="Check whether its guests must migrate first", do=_expect)
-DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a restart", do=_decide)
-CHECK_RESTART = evolve(DECIDE_RESTART, title="Check that it can restart", do=partial(_decide, anyway=True))
+EXPECT_RESTART = Step(
+    name="expect_restart", title="Check whether its guests must migrate first", do=_expect_reboot
+)
+DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a restart", do=_decide_reboot)
+CHECK_RESTART = evolve(
+    DECIDE_RESTART, title="Check that it can restart", do=partial(_decide_reboot, anyway=True)
+)
 START_MAINTENANCE = evolve(
     guests.START_MAINTENANCE, undo=Undo(_undo_maintenance, 15), on_cancel=_maintenance_on_cancel
 )

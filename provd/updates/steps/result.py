@@ -1,4 +1,4 @@
-"""Looks at a node before and after its update or restart. A look that fails never stops the operation."""
+"""Observes a node before and after its update or reboot. A failed observation never stops the operation."""
 
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -33,13 +33,17 @@ T = TypeVar("T")
 
 READ_SECONDS = 60.0
 HURRIED_SECONDS = 8.0
-"""For each reading in a clean-up, for which the operator may be waiting."""
+"""The time limit for each reading in a clean-up, for which the operator may be waiting."""
 SETTLE_SECONDS = 30.0
-"""HA starts a container some time after its migration, and the cluster lists that later still."""
+"""How long the result waits for migrated guests to run.
+
+HA starts a container some time after its migration, and the cluster lists that later still.
+"""
 POLL_SECONDS = 3.0
 
 
 async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], seconds: float) -> T | None:
+    """Return the result of `ask`. If it fails or times out, log that `what` was not read and return None."""
     try:
         with trio.fail_after(seconds):
             return await ask()
@@ -49,102 +53,130 @@ async def _read(context: Context, what: str, ask: Callable[[], Awaitable[T]], se
     return None
 
 
-async def _look(context: Context, seconds: float = READ_SECONDS) -> Observation | None:
+async def _observe(context: Context, seconds: float = READ_SECONDS) -> Observation | None:
+    """Read the node's kernel, packages and guest tasks. A failure is logged, and returns None."""
     return await _read(context, "versions", partial(look, context.ask, context.run_name), seconds)
 
 
 async def _guests(context: Context, *, answers: bool = True) -> list[Guest]:
-    """The list of the cluster is some seconds old, so a node that answers speaks for its own guests."""
+    """Return all guests of the cluster. If the node `answers`, the status of its own guests comes from it.
+
+    The list of the cluster is some seconds old.
+    """
     listed = await context.services.admin.guests(None, avoid=context.avoided_node)
-    if not answers or all(one.node != context.node for one in listed):
+    if not answers or all(guest.node != context.node for guest in listed):
         return list(listed)
     running = await restart_of(context).running_guests()
     return [
-        evolve(one, status="running" if one.vmid in running else "stopped")
-        if one.node == context.node
-        else one
-        for one in listed
+        evolve(guest, status="running" if guest.vmid in running else "stopped")
+        if guest.node == context.node
+        else guest
+        for guest in listed
     ]
 
 
-def _looks(context: Context) -> Observations | None:
+def _stored_observations(context: Context) -> Observations | None:
+    """Return the stored observations of this operation, or None if it has none or its result is final."""
     return context.store.read(lambda db: results.observations_of(db, context.operation.id))
 
 
 def _result(context: Context) -> UpdateResult:
+    """Return the stored result of this operation's update."""
     return context.store.read(lambda db: results.of(db, context.operation.id))
 
 
-async def _put(context: Context, result: UpdateResult, looks: Observations | None) -> None:
-    await context.fleet.change(lambda it: results.put(it.db, context.operation.id, result, looks))
+async def _put(context: Context, result: UpdateResult, observed: Observations | None) -> None:
+    """Store the operation's result with the observations behind it. Without them, the result is final."""
+    await context.fleet.change(lambda change: results.put(change.db, context.operation.id, result, observed))
 
 
 async def _note_state(context: Context) -> str:
-    if (first := await _look(context)) is None:
+    """Store the node's versions and the cluster's running guests, as the state to compare with later.
+
+    Returns `NOT_RECORDED` if the node could not be read.
+    """
+    if (first := await _observe(context)) is None:
         return NOT_RECORDED
     guests = await _read(context, "guests", partial(_guests, context), READ_SECONDS)
     away = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
-    looks = Observations(
+    observed = Observations(
         node=context.node,
         run_name=context.run_name,
         first=first,
-        guests=None if guests is None else tuple(one for one in guests if one.status == "running"),
+        guests=None if guests is None else tuple(guest for guest in guests if guest.status == "running"),
         may_restart=tuple(vmid for vmid, may_restart in away.items() if may_restart),
     )
-    await _put(context, UpdateResult(), looks)
+    await _put(context, UpdateResult(), observed)
     return ""
 
 
 async def record_so_far(context: Context) -> None:
-    """Before a restart, from which the node may not come back."""
-    if (looks := _looks(context)) and (found := await _look(context)):
-        result = with_packages(UpdateResult(is_partial=True), looks.first, found)
-        await _put(context, result, evolve(looks, last=found))
+    """Store the packages changed so far as a partial result, as the node may not return from its reboot."""
+    if (observed := _stored_observations(context)) and (latest := await _observe(context)):
+        result = with_packages(UpdateResult(is_partial=True), observed.first, latest)
+        await _put(context, result, evolve(observed, last=latest))
 
 
-def _awaited(context: Context, found: Observation | None) -> Awaited | None:
+def _awaited(context: Context, latest: Observation | None) -> Awaited | None:
+    """Return what the result still has to wait for: the requested reboot, the end of apt, or nothing (None).
+
+    `latest` is None if the node could not be read.
+    """
     progress = update_progress(context)
     if (before := progress.before_restart) is not None:
-        return Awaited.RESTART if found is None or found.boot_id == before.boot_id else None
-    is_unseen = found is None or (found.is_busy and not context.has_done(INSTALL_UPDATES.name))
+        return Awaited.RESTART if latest is None or latest.boot_id == before.boot_id else None
+    is_unseen = latest is None or (latest.is_busy and not context.has_done(INSTALL_UPDATES.name))
     return Awaited.APT if progress.before_apt is not None and is_unseen else None
 
 
 async def _compare(
-    context: Context, looks: Observations, seconds: float
+    context: Context, observed: Observations, seconds: float
 ) -> tuple[UpdateResult, Observations]:
-    found = await _look(context, seconds)
-    guests = await _read(context, "guests", partial(_guests, context, answers=found is not None), seconds)
-    looks = evolve(looks, last=found or looks.last, awaited=_awaited(context, found))
+    """Observe the node and its guests again, and compare that with the first observation.
+
+    Returns the updated result and observations, without storing them. The result is partial if something is
+    unread or still goes on.
+    """
+    latest = await _observe(context, seconds)
+    guests = await _read(context, "guests", partial(_guests, context, answers=latest is not None), seconds)
+    observed = evolve(observed, last=latest or observed.last, awaited=_awaited(context, latest))
     result = _result(context)
-    if found is not None:
-        result = with_packages(result, looks.first, found)
-        if looks.awaited is not Awaited.RESTART:
-            result = with_boot(result, looks.first, found)
-    is_partial = found is None or found.versions is None or found.is_busy or looks.awaited is not None
-    is_partial = is_partial or (found is not None and found.stops_guests)
-    kept_running = found is not None and result.restarted is False
-    result = with_guests(result, looks, guests, kept_running=kept_running)
-    return evolve(result, is_partial=is_partial and result.is_recorded), looks
+    if latest is not None:
+        result = with_packages(result, observed.first, latest)
+        if observed.awaited is not Awaited.RESTART:
+            result = with_boot(result, observed.first, latest)
+    is_partial = latest is None or latest.versions is None or latest.is_busy or observed.awaited is not None
+    is_partial = is_partial or (latest is not None and latest.stops_guests)
+    kept_running = latest is not None and result.restarted is False
+    result = with_guests(result, observed, guests, kept_running=kept_running)
+    return evolve(result, is_partial=is_partial and result.is_recorded), observed
 
 
-def _may_settle(result: UpdateResult, looks: Observations) -> bool:
-    tasks = set((looks.last and looks.last.tasks) or ()).difference(looks.first.tasks or ())
-    moving = {one.vmid for one in tasks if one.verb == "migrate" or one.ended is None}
-    moving |= {one.vmid for one in looks.guests or () if one.node != looks.node and one.kind == "lxc"}
+def _may_settle(result: UpdateResult, observed: Observations) -> bool:
+    """Whether a guest that seems not to be back may only be migrating or starting, so waiting can help."""
+    tasks = set((observed.last and observed.last.tasks) or ()).difference(observed.first.tasks or ())
+    moving = {task.vmid for task in tasks if task.verb == "migrate" or task.ended is None}
+    moving |= {
+        guest.vmid for guest in observed.guests or () if guest.node != observed.node and guest.kind == "lxc"
+    }
     doubtful = (Interruption.NOT_BACK, Interruption.UNKNOWN)
-    return any(one.vmid in moving and one.interruption in doubtful for one in result.guests or ())
+    return any(guest.vmid in moving and guest.interruption in doubtful for guest in result.guests or ())
 
 
 async def _record(context: Context, *, hurried: bool = False) -> None:
-    if (looks := _looks(context)) is None:
+    """Compare the node with its state at the start, and store the result of the operation.
+
+    Unless it is `hurried`, it waits up to `SETTLE_SECONDS` for guests that are still on their way. It does
+    nothing without a first observation.
+    """
+    if (observed := _stored_observations(context)) is None:
         return
     pauses, deadline = Pauses(POLL_SECONDS), trio.current_time() + SETTLE_SECONDS
-    result, looks = await _compare(context, looks, HURRIED_SECONDS if hurried else READ_SECONDS)
-    while not hurried and _may_settle(result, looks) and trio.current_time() < deadline:
+    result, observed = await _compare(context, observed, HURRIED_SECONDS if hurried else READ_SECONDS)
+    while not hurried and _may_settle(result, observed) and trio.current_time() < deadline:
         await pauses.wait()
-        result, looks = await _compare(context, looks, READ_SECONDS)
-    await _put(context, result, looks if looks.awaited else None)
+        result, observed = await _compare(context, observed, READ_SECONDS)
+    await _put(context, result, observed if observed.awaited else None)
 
 
 NOTE_STATE = Step(
@@ -153,5 +185,5 @@ NOTE_STATE = Step(
     do=_note_state,
     undo=Undo(partial(_record, hurried=True), 2 * HURRIED_SECONDS + 4, is_harmless=True),
 )
-"""It precedes all changes, so after a failure or a cancellation its `undo` has the last look."""
+"""It precedes all changes, so after a failure or a cancellation its `undo` makes the last observation."""
 RECORD_RESULT = Step(name="record_result", title="Record what has changed", do=_record)

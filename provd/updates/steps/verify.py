@@ -1,4 +1,4 @@
-"""Compares a member with what worked before its update or its restart."""
+"""Compares a node with what worked before its update or its reboot."""
 
 from functools import partial
 
@@ -27,34 +27,47 @@ from provd.system.polling import Pauses
 
 POLL_SECONDS = 3.0
 SETTLE_SECONDS = 300.0
-"""How long the services and storages of a member may need after it answers."""
+"""How long the services and storages of a node may need after it answers."""
 
 
 class _StartsGuests(ClusterFailed):
-    """pvescheduler waits for that, and so does a storage that one of them serves."""
+    """Raised while the node still starts its guests.
+
+    pvescheduler waits for that, and so does a storage that one of them serves.
+    """
 
 
 async def _read(context: Context) -> Running:
+    """Read over SSH which services and storages work on the node."""
     return parse_running(await context.ask(running_command()))
 
 
 async def _running_guests(context: Context) -> dict[int, str]:
-    """With their nodes."""
+    """Return the node of each running guest of the cluster, by the guest's ID."""
     guests = await context.services.admin.guests(None, avoid=context.avoided_node)
-    return {one.vmid: one.node for one in guests if one.status == "running"}
+    return {guest.vmid: guest.node for guest in guests if guest.status == "running"}
 
 
 async def what_works(context: Context, *, with_guests: bool) -> Running:
-    """Raises `ClusterFailed`, also for a gap: provd would not notice a loss there."""
-    if (found := await _read(context)).unread:
-        message = f"{context.node} did not list {listed(found.unread)}, so provd could not verify them later"
+    """Read which services and storages work on the node, and with `with_guests` which guests run there.
+
+    Raises `ClusterFailed`, also if a part could not be listed: provd would not notice a loss there.
+    """
+    if (working := await _read(context)).unread:
+        message = (
+            f"{context.node} did not list {listed(working.unread)}, so provd could not verify them later"
+        )
         raise ClusterFailed(message, advice=["Try `pvesm status` and `systemctl` on it."])
     running = await _running_guests(context) if with_guests else {}
-    return evolve(found, guests=tuple(vmid for vmid, node in running.items() if node == context.node))
+    return evolve(working, guests=tuple(vmid for vmid, node in running.items() if node == context.node))
 
 
 async def _problem(context: Context, before: Running | None, change: str) -> str:
-    """Why the member is not back yet. Raises `ClusterFailed`."""
+    """Return why the node is not back in service yet, or an empty text if it is. Raises `ClusterFailed`.
+
+    It must be online with quorum, and all that worked in `before` must work again. `change` names the cause
+    for the message, like `the update`.
+    """
     context.forget_logins()  # apt or the reboot may have changed sshd or the firewall.
     running = await _read(context)
     if running.stopped:
@@ -77,6 +90,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
 
 
 def _has_update_failed(db: Db, host_id: HostId) -> bool:
+    """Whether the host's last operation that planned to install updates has not succeeded."""
     last_update = steps.last_planned(db, host_id, pending.INSTALL_STEP)
     return last_update is not None and operations.get(db, last_update).outcome is not Outcome.DONE
 
@@ -92,6 +106,11 @@ async def _require_finished_packages(context: Context) -> None:
 
 
 async def _verify(context: Context) -> None:
+    """Wait until the node is online and works as before its update or reboot.
+
+    It then checks the packages after a failed update and the node's certificate, and releases the membership
+    lock. Raises `DeadlinePassed` if a problem remains. The wait is longer while the node starts its guests.
+    """
     node, admin = context.node, context.services.admin
     progress = update_progress(context)
     before, change = progress.before_restart, "the restart"
@@ -99,14 +118,14 @@ async def _verify(context: Context) -> None:
         before, change = progress.before_apt, "the update"
     pauses, problem, reported = Pauses(POLL_SECONDS), "it does not answer", set[str]()
     latest = trio.current_time() + START_SECONDS
-    with trio.move_on_after(SETTLE_SECONDS) as patience:
+    with trio.move_on_after(SETTLE_SECONDS) as timeout:
         while problem:
             try:
                 problem = await _problem(context, before, change)
             except ClusterFailed as exc:
                 problem = str(exc)
                 if isinstance(exc, _StartsGuests):
-                    patience.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
+                    timeout.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
             if problem:
                 if problem not in reported:
                     await context.report(Event.OPERATION_WAITS, f"waiting for {node}, because {problem}")
