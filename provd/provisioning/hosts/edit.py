@@ -142,11 +142,9 @@ def _edited(host: Host, wanted: HostEdit) -> Host:
     """
     if wanted.dhcp and wanted.address is not None:
         raise Invalid("choose either DHCP or a static address", "address")
-    options = evolve(
-        host.options,
-        address=None if wanted.dhcp else wanted.address or host.options.address,
-        disks=host.options.disks if wanted.disks is None else wanted.disks or None,
-    )
+    address = None if wanted.dhcp else (wanted.address or host.options.address)
+    disks = host.options.disks if wanted.disks is None else (wanted.disks or None)
+    options = evolve(host.options, address=address, disks=disks)
     return evolve(
         host,
         hostname=wanted.hostname or host.hostname,

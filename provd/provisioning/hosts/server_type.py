@@ -31,7 +31,9 @@ def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
 def default_server_type(server_types: ServerTypes) -> str | None:
     """Return the type for a new host: `default`, or the only one. None if the operator has to choose."""
     known = [key for key in server_types.current if not is_placeholder(server_types, key)]
-    return DEFAULT if DEFAULT in known else known[0] if len(known) == 1 else None
+    if DEFAULT in known:
+        return DEFAULT
+    return known[0] if len(known) == 1 else None
 
 
 def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:

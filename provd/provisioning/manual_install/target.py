@@ -166,6 +166,10 @@ def _owners(system: ManualInstall, host: Host, db: Db) -> set[str]:
     own = hosts.get(db, host.id).hostname if system.is_resumed else ""
     pinned = [(other.hostname, hosts.host_keys(db, other.id)) for other in hosts.everyone(db)]
     pinned += [(node.name.lower(), node.ssh_host_keys) for node in nodes.everyone(db)]
-    return {
-        name for name, keys in pinned for key in keys if " ".join(key.split()[:2]) in system.host_keys
-    } - {own}
+    owners = {name for name, keys in pinned for key in keys if _without_comment(key) in system.host_keys}
+    return owners - {own}
+
+
+def _without_comment(key: str) -> str:
+    """Return the type and body of an SSH public key, without its comment."""
+    return " ".join(key.split()[:2])

@@ -94,9 +94,8 @@ class UsualTimes:
         key = (server_type, kind, state)
         if key not in self._known:
             states = TRAITS[kind].states[:-1]
-            self._known[key] = usual(self._by_type.get(server_type, {}), states, state) or usual(
-                self._of_all, states, state
-            )
+            of_type = usual(self._by_type.get(server_type, {}), states, state)
+            self._known[key] = of_type or usual(self._of_all, states, state)
         return self._known[key]
 
     def _refresh(self) -> None:

@@ -88,12 +88,10 @@ class DecommissionStarter:
             disks = self._fleet.store.read(lambda db: known_disks(db, host.id))
             options = WipeOptions(member=node, drain=self._drain, disks=disks)
         if survey is None or node is None:
-            if wipe and (
-                kept := protected_volumes.erased(
-                    protected_volumes.copies_on(host.hostname, survey, facts.away)
-                )
-            ):
-                raise Conflict(conditions.explained(kept))
+            if wipe:
+                copies = protected_volumes.copies_on(host.hostname, survey, facts.away)
+                if kept := protected_volumes.erased(copies):
+                    raise Conflict(conditions.explained(kept))
             return options, survey
         # The guests of an offline node stay on its disks, unless those are erased.
         keeps_guests = wipe or node.online

@@ -59,8 +59,11 @@ def derive_rows(
             rows[number] = evolve(row, started_at=since or operation.started_at, line=line, outcome=outcome)
             break
         rows[number] = evolve(row, started_at=since, line=line, outcome=Outcome.DONE)
-    if operation.active:
-        return rows
+    return rows if operation.active else _with_profile_steps(db, operation, rows)
+
+
+def _with_profile_steps(db: Db, operation: Operation, rows: list[StepRow]) -> list[StepRow]:
+    """Return the rows, each started one followed by the recorded profile steps of its phase."""
     profile = [
         StepRow(name=step.title, title=step.title, phase=step.state, outcome=step.outcome, detail=step.detail)
         for step in profile_steps.of(db, operation.id)

@@ -67,9 +67,10 @@ class WipeStarter:
         copies = protected_volumes.copies_on(host.hostname, lookup.survey, self.fleet.store.read(Away.read))
         kept = filter(None, [protected_volumes.erased(copies)])
         checks = (self._check_free(host), self._check_live_system(), cluster, *kept, _check_disks(disks))
-        return PreflightReport(
+        report = PreflightReport(
             host_id=host.id, hostname=host.hostname, at=now(), checks=checks, participle="erased"
-        ), disks
+        )
+        return report, disks
 
     async def start(self, host_id: HostId, request: WipeRequest, by: str) -> Operation:
         """Run the checks, and start the operation that erases the requested disks of the host.

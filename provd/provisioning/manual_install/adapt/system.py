@@ -91,5 +91,6 @@ async def _seconds_ahead(run: Run, reference: Clock) -> int:
     The reference is read before and after, so a slow answer does not count as a wrong clock.
     """
     before, own, after = await reference(), parse_time(await run_script(run, TIME)), await reference()
-    ahead = own - min(max(own, before), after)
+    nearest_reference = min(max(own, before), after)
+    ahead = own - nearest_reference
     return ahead if abs(ahead) > TOLERATED_SECONDS else 0

@@ -66,6 +66,10 @@ class InstallerSheet(TypedDict):
 def installer_sheet(facts: SheetFacts) -> InstallerSheet:
     """Build the sheet that tells the owner what to enter in the installer, and which command to run next."""
     address = str(facts.address.cidr.ip) if facts.address is not None and not facts.is_new else None
+    if facts.is_new:
+        command = "provd host join --onto ADDRESS"
+    else:
+        command = f"provd host replace {facts.node.lower()} --onto {address or 'ADDRESS'}"
     return InstallerSheet(
         hostname=facts.node,
         address=address,
@@ -76,9 +80,7 @@ def installer_sheet(facts: SheetFacts) -> InstallerSheet:
         network_advice=network_advice(facts.tag, lacp=facts.lacp),
         console_commands=console_commands(facts.tag, lacp=facts.lacp),
         fingerprint_advice=READ_FINGERPRINT,
-        command="provd host join --onto ADDRESS"
-        if facts.is_new
-        else f"provd host replace {facts.node.lower()} --onto {address or 'ADDRESS'}",
+        command=command,
     )
 
 
