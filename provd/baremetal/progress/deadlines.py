@@ -25,7 +25,7 @@ from provd.store.host_changes import Fleet
 
 @define(eq=False, kw_only=True)
 class Running:
-    """An operation that waits now, with its deadline."""
+    """A wait of an operation that is in progress, with its deadline."""
 
     host_id: HostId
     state: State
@@ -35,7 +35,7 @@ class Running:
 
 
 class HostDeadlines:
-    """The deadlines of the configuration, or of a host's server type."""
+    """Limits how long a host may stay in each state, as its server type or else the configuration says."""
 
     def __init__(self, config: Config, server_types: ServerTypes, fleet: Fleet) -> None:
         self._config = config
@@ -45,7 +45,7 @@ class HostDeadlines:
         self._running: set[Running] = set()
 
     async def wait_while(self, host_id: HostId, state: State) -> None:
-        """Wait until the host leaves `state`."""
+        """Wait until the host leaves `state`. Raises `DeadlinePassed` if that takes too long."""
         with self.deadline(host_id, state):
             await self._fleet.reached(host_id, MILESTONES[state].next)
 
@@ -57,7 +57,7 @@ class HostDeadlines:
         installer is never offered longer than `installer_end`.
         """
         running = Running(host_id=host_id, state=state)
-        self._set(running)
+        self._set_deadline(running)
         self._running.add(running)
         try:
             with running.scope:
@@ -79,26 +79,38 @@ class HostDeadlines:
             )
 
     def update(self) -> None:
-        """Apply changed server types, or a question about disks, to the deadlines that apply now."""
+        """Recompute the deadlines of all running waits, after a change of server types or a question about
+        disks.
+        """
         for running in self._running:
-            self._set(running)
+            self._set_deadline(running)
 
-    def _set(self, running: Running) -> None:
+    def _set_deadline(self, running: Running) -> None:
+        """Set the deadline of a running wait: the time allowed in its state, but not beyond the installer's
+        offer.
+        """
         host = self._fleet.host(running.host_id)
         running.seconds = self.seconds_allowed(host, running.state) or math.inf
         running.scope.deadline = running.began + running.seconds
         if host.armed_until is not None:
-            left = (host.armed_until - now()).total_seconds()
-            running.scope.deadline = min(running.scope.deadline, trio.current_time() + left)
+            remaining = (host.armed_until - now()).total_seconds()
+            running.scope.deadline = min(running.scope.deadline, trio.current_time() + remaining)
 
     def installer_end(self, host: Host, operation: Operation, at: datetime) -> datetime:
-        """Until when the installer is offered if the rebuild starts at `at`."""
+        """Return until when the installer is offered if the rebuild starts at `at`.
+
+        That is the sum of the deadlines of the states that boot the installer, and the time of a hardware
+        test.
+        """
         states = [state for state in State if BOOTS[state] is Boots.INSTALLER]
         seconds = sum(self._configured(host, state) for state in states)
         return at + timedelta(seconds=seconds + operation.test_seconds)
 
     def seconds_allowed(self, host: Host, state: State) -> float | None:
-        """How long the host may stay in `state`; None: no operation works on it."""
+        """Return how many seconds the host may stay in `state`, or None if no operation works on that state.
+
+        A hardware test and a question about disks extend the time in `PXE_BOOTED`.
+        """
         if state in SETTLED:
             return None
         seconds = self._configured(host, state)
@@ -110,12 +122,13 @@ class HostDeadlines:
         return seconds
 
     def _configured(self, host: Host, state: State) -> float:
+        """Return the seconds allowed in `state` by the host's server type, or else by the configuration."""
         server_type = self._server_types.of(host)
         own = server_type.deadlines if server_type is not None else {}
         return own.get(state) or self._config.deadlines.of(state)
 
     def due(self, host: Host) -> datetime | None:
-        """When the host must have left its state; None: no operation waits for it."""
+        """Return the time by which the host must leave its state, or None if no operation waits for it."""
         seconds = self.seconds_allowed(host, host.state)
         if seconds is None:
             return None

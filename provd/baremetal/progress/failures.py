@@ -16,13 +16,15 @@ RETRY = "“Retry from join” on the host's page continues without a reinstalla
 
 @frozen(kw_only=True)
 class Failure:
+    """The explanation of a failed or cancelled operation."""
+
     cause: str
     evidence: Sequence[str]
     """What provd saw last, and what is left on the host and in the cluster."""
     lines: Sequence[Activity]
     """The last warnings in the log; if there were none, the last line."""
     advice: Sequence[str]
-    """The most promising first; at the end, how the host was left."""
+    """What to do, the most promising first. At the end it says how the host was left."""
 
 
 def explain(
@@ -34,7 +36,10 @@ def explain(
     installer_failed: bool = False,
     erased: Sequence[Activity] = (),
 ) -> Failure | None:
-    """`ended_in`: the state in which the host failed; None if it did not. `wipe`: of this operation."""
+    """Return the cause, evidence and advice for a failed or cancelled operation, or None for any other.
+
+    `ended_in` is the state in which the host failed, or None if it did not. `wipe` is that of this operation.
+    """
     if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
         return None
     milestone = MILESTONES.get(ended_in) if ended_in is not None else None
@@ -57,13 +62,17 @@ def explain(
 
 
 def with_erased(left: Sequence[str], erased: Sequence[Activity]) -> list[str]:
-    """`erased`: the rows about disks that the live system has erased before the installer started."""
+    """Return the sentences `left` on how the host was left, preceded by one for each erased disk.
+
+    `erased` are the log rows about disks that the live system has erased before the installer started. If
+    there are any, `NO_DISK` is dropped.
+    """
     lost = [f"{capitalized(row.message)}." for row in erased]
     return [*lost, *(sentence for sentence in left if not lost or sentence != NO_DISK)]
 
 
 def erased_data(wipe: Wipe) -> Iterator[str]:
-    """What is lost already."""
+    """Yield the sentences that say which disks of a wipe are erased, partly erased and not erased yet."""
     for states, sentence in (
         ((DiskState.ERASED,), "Erased already: {disks}."),
         ((DiskState.ERASING, DiskState.VERIFYING), "Partly erased, so its data is lost: {disks}."),

@@ -3,7 +3,7 @@
 Two tables, one for each kind of milestone:
 
 - `MILESTONES`: the states that an operation leads a host through,
-- `CONTACTS`: the steps of a network boot, as provd hears them.
+- `CONTACTS`: the steps of a PXE boot, as provd sees them.
 
 Deadlines, delays, failures, the steps on an operation's page and the preview of a cancellation read them.
 """
@@ -91,18 +91,18 @@ MILESTONES: Mapping[State, Milestone] = {
     ),
 }
 
-# --- the network boot -----------------------------------------------------------------------------
+# --- the PXE boot ---------------------------------------------------------------------------------
 
 
 @frozen(kw_only=True)
 class Setting:
-    """What the usual causes depend on: the configuration, and the options of this host."""
+    """What the usual causes of a stalled PXE boot depend on: the configuration and the options of a host."""
 
     public_url: str
     installer_url: str
     """Where the boot script sends machines for kernel, initrd and ISO."""
     own_images: bool = True
-    """provd serves these files, so that it hears of each download."""
+    """Whether provd serves these files, so that it sees each download."""
     discovery: Discovery = Discovery.OFFER
     loader: str | None = None
     memory_mib: int | None = None
@@ -110,14 +110,15 @@ class Setting:
 
 @frozen(kw_only=True)
 class ExpectedContact:
-    """What must follow a step of the network boot, while the installer is offered."""
+    """What must follow a step of the PXE boot, while the installer is offered."""
 
     next: tuple[Hop, ...]
-    """One of these."""
+    """The steps of which one must follow."""
     seconds: float
     from_first: bool = False
-    """Counted since the step came first in this boot, because the firmware repeats it by itself. Otherwise
-    since it came last."""
+    """Whether the time counts since the step came first in this boot, because the firmware repeats it by
+    itself. Otherwise it counts since the step came last.
+    """
     missing: Callable[[Setting], str]
     """What to say if nothing follows: what is missing, then the usual causes, the most frequent first.
 
@@ -127,6 +128,7 @@ class ExpectedContact:
 
 
 def _no_loader(setting: Setting) -> str:
+    """Return the diagnosis for a machine that was offered iPXE, but did not download it."""
     other = Discovery.BOOT_SERVER if setting.discovery is Discovery.OFFER else Discovery.OFFER
     return (
         "was offered iPXE, but did not download it. Usual causes: the LAN's DHCP server gave it no address "
@@ -137,6 +139,7 @@ def _no_loader(setting: Setting) -> str:
 
 
 def _no_loader_from_boot_server(_: Setting) -> str:
+    """Return the diagnosis for a machine that was told its boot file on port 4011, but did not fetch it."""
     return (
         "was told on port 4011 which file to load, but did not download it. Something blocks TFTP (PXE-E18, "
         "E23 or E32 on its screen). Requests go to UDP 69, and provd answers from another port: check the "
@@ -145,6 +148,7 @@ def _no_loader_from_boot_server(_: Setting) -> str:
 
 
 def _no_grub(_: Setting) -> str:
+    """Return the diagnosis for a machine that downloaded shim, but did not continue in GRUB."""
     return (
         "downloaded shim, but GRUB did not continue. Some firmware stops in shim: disable Secure Boot, and "
         "set the host's option loader: snponly.efi"
@@ -152,6 +156,7 @@ def _no_grub(_: Setting) -> str:
 
 
 def _no_ipxe(setting: Setting) -> str:
+    """Return the diagnosis for a machine that downloaded iPXE, but did not start it."""
     other = "snponly.efi" if setting.loader == "ipxe.efi" else "ipxe.efi"
     return (
         "downloaded iPXE, but did not start it. Usual causes: Secure Boot refuses unsigned builds (“Access "
@@ -162,6 +167,7 @@ def _no_ipxe(setting: Setting) -> str:
 
 
 def _no_script(setting: Setting) -> str:
+    """Return the diagnosis for a machine that runs iPXE, but did not fetch its boot script."""
     return (
         f"runs iPXE, but did not fetch its boot script from {setting.public_url}. Check that the machine can "
         "reach this address and port, and that it is server.public_url as seen from the LAN. “No "
@@ -171,6 +177,7 @@ def _no_script(setting: Setting) -> str:
 
 
 def _no_kernel(setting: Setting) -> str:
+    """Return the diagnosis for a machine that has its boot script, but did not fetch the kernel."""
     return (
         f"has its boot script, but did not fetch the kernel from {setting.installer_url}. Check that the "
         "machine can reach this address and port, which are not those of the dashboard "
@@ -180,6 +187,7 @@ def _no_kernel(setting: Setting) -> str:
 
 
 def _no_initrd(_: Setting) -> str:
+    """Return the diagnosis for a machine that has the kernel, but did not download all of initrd and ISO."""
     return (
         "has the kernel, but did not download initrd and ISO completely. “No space left on device” on its "
         "screen: too little memory, or iPXE was started by BIOS and uses only memory below 4 GiB: boot by "
@@ -189,6 +197,7 @@ def _no_initrd(_: Setting) -> str:
 
 
 def _no_download(_: Setting) -> str:
+    """Return the diagnosis for a machine that loaded the live system, but did not continue."""
     return (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
         "or the link came up slowly: make the switch port an edge port. Restart the machine: the next time, "
@@ -197,6 +206,7 @@ def _no_download(_: Setting) -> str:
 
 
 def _no_answer(setting: Setting) -> str:
+    """Return the diagnosis for a machine whose installer did not request its answer file."""
     known = f" (it has {setting.memory_mib} MiB)" if setting.memory_mib else ""
     return (
         "loaded the installer, but the installer did not request its answer file. Usual causes: less than 8 "
@@ -226,14 +236,19 @@ CONTACTS: Mapping[Hop, ExpectedContact] = {
     # Unpacking two gigabytes, waiting for the NICs, the LAN's DHCP server.
     Hop.INITRD: ExpectedContact(next=(Hop.ANSWER,), seconds=240, missing=_no_answer),
 }
-"""From the answer file on, the host's states have deadlines."""
+"""What must follow each step of a PXE boot. From the answer file on, the host's states have deadlines."""
 
 SCRIPT_WITH_FOREIGN_IMAGES = ExpectedContact(next=(Hop.ANSWER,), seconds=600, missing=_no_answer)
-"""provd does not hear of downloads from another web server."""
+"""What must follow the boot script if another web server has the installer, whose downloads provd does not
+see.
+"""
 
 
 def expected_after(hop: Hop, setting: Setting) -> ExpectedContact | None:
-    """What must follow `hop` while the installer is offered. None: a deadline of the host's state applies."""
+    """Return which step of the PXE boot must follow `hop` while the installer is offered, and how soon.
+
+    None if a deadline of the host's state applies instead.
+    """
     if hop is Hop.SCRIPT and not setting.own_images:
         return SCRIPT_WITH_FOREIGN_IMAGES
     return CONTACTS.get(hop)

@@ -1,4 +1,7 @@
-"""Finds out who else has an address that is new to a host. Nodes and hosts are compared elsewhere."""
+"""Finds out whether another machine already has an IP address that is new to a host.
+
+The addresses of nodes and registered hosts are compared in `checks/identity.py`.
+"""
 
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
@@ -25,29 +28,41 @@ _SCRIPT = files(__package__).joinpath("address_conflicts.sh").read_text()
 
 @frozen
 class AddressConflict:
+    """An IP address that a host is to get, but that another machine has or may have."""
+
     address: IPAddress
     who: str
-    """Empty: provd could not look."""
+    """What has the address, in words. Empty if provd could not probe the address."""
     is_certain: bool = False
+    """Whether provd itself has the address, or a guest has it in its configuration."""
 
     @classmethod
     def of_card(cls, address: IPAddress, mac: Mac) -> "AddressConflict":
+        """Return the conflict with the machine whose NIC `mac` answers at `address`."""
         return cls(address, f"the machine {mac}")
 
 
 def ask_command(address: IPAddress) -> str:
+    """Return the shell command with which a node finds the MAC address that answers ARP for `address`."""
     return shell(_SCRIPT, str(address))
 
 
 def parse_answer(output: str) -> list[Mac]:
-    """Raises `Invalid` if the node is in another network."""
+    """Return the MAC address in the output of `ask_command` as a list, which is empty if nobody answered.
+
+    Raises `Invalid` if the node is in another network.
+    """
     return [] if output.strip() == "nobody" else [Mac.parse(output.strip())]
 
 
 def recorded(
     address: IPAddress, own: Collection[Mac], servers: Servers, public_url: str
 ) -> Iterator[AddressConflict]:
-    """These can be off now. What a guest has reported can be a lease that has ended."""
+    """Yield the known users of `address`: provd itself, guests, and services such as a DNS server.
+
+    It sends no probe, so they can be off now. An address that a guest has reported can be a lease that has
+    ended. A guest that is configured with one of the MAC addresses `own` is left out.
+    """
     text = str(address)
     if is_own(address) or urlsplit(public_url).hostname == text:
         yield AddressConflict(address, "provd", is_certain=True)
@@ -61,6 +76,8 @@ def recorded(
 
 @frozen(eq=False)
 class AddressConflicts:
+    """Finds other users of an IP address, in provd's records and by ARP."""
+
     config: Config
     admin: ClusterAdmin
     by_arp: Callable[[IPv4Address], Mac | None]
@@ -68,15 +85,23 @@ class AddressConflicts:
     async def find(
         self, address: IPAddress, own: Collection[Mac], *, ask_node: bool
     ) -> AddressConflict | None:
-        """`own` are the cards of the machine that is to get it, which may have it as a lease."""
-        for one in recorded(address, own, self.admin.servers, self.config.server.public_url):
-            return one
-        if (found := await self._answers(address, ask_node=ask_node)) is None:
-            return AddressConflict(address, "")
-        return next((AddressConflict.of_card(address, one) for one in found if one not in own), None)
+        """Return the first conflict over `address`, from provd's records or else an ARP probe. None if it is
+        free.
 
-    async def _answers(self, address: IPAddress, *, ask_node: bool) -> list[Mac] | None:
-        """None: neither a node nor provd is in that network."""
+        `own` are the MAC addresses of the machine that is to get it, which may have it as a lease. With
+        `ask_node`, a node sends the probe. If no probe is possible, the conflict has an empty `who`.
+        """
+        for conflict in recorded(address, own, self.admin.servers, self.config.server.public_url):
+            return conflict
+        if (macs := await self._probe(address, ask_node=ask_node)) is None:
+            return AddressConflict(address, "")
+        return next((AddressConflict.of_card(address, mac) for mac in macs if mac not in own), None)
+
+    async def _probe(self, address: IPAddress, *, ask_node: bool) -> list[Mac] | None:
+        """Return the MAC addresses that answer ARP for `address`, probed from a node or else from provd.
+
+        Returns None if neither a node nor provd is in that network.
+        """
         if ask_node:
             with trio.move_on_after(NODE_SECONDS), suppress(ClusterFailed, Invalid):
                 return parse_answer((await self.admin.run(ask_command(address))).stdout)

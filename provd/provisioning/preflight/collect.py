@@ -45,11 +45,11 @@ from provd.store.host_os import config_backup
 from provd.store.images import Image
 
 ASK_SECONDS = 19.0
-"""Time limit for questions to the cluster. What it does not answer is unknown."""
+"""Time limit for queries to the cluster. What it does not answer is unknown."""
 
 
 class Ask(Protocol):
-    """`ClusterConnection.survey`."""
+    """A function that reads the state of the cluster, with the signature of `ClusterConnection.survey`."""
 
     def __call__(
         self, password: Secret | None = None, *, avoid: Collection[str] = (), node_details: bool = True
@@ -57,13 +57,15 @@ class Ask(Protocol):
 
 
 MachineOf = Callable[[str], Awaitable[Machine | None]]
-"""`ClusterAdmin.machine_of`."""
+"""Reads the hardware and disk layout of a node, as `ClusterAdmin.machine_of` does."""
 
 LastGuests = Callable[[str], Sequence[Guest] | None]
-"""`ClusterConnection.last_guests`."""
+"""Returns the guests that a node was last seen with, as `ClusterConnection.last_guests` does."""
 
 
 class Preflight:
+    """Collects the `Facts` about a host from the database, the configuration, the cluster and its node."""
+
     def __init__(
         self,
         config: Config,
@@ -86,7 +88,7 @@ class Preflight:
         refusal: Callable[[], str] = str,
         address_conflicts: AddressConflicts | None = None,
     ) -> None:
-        """`refusal` says why provd changes no machine at all."""
+        """Keep the sources of the facts. `refusal` returns why provd changes no machine at all, if so."""
         self._refusal = refusal
         self._config = config
         self._store = store
@@ -99,13 +101,13 @@ class Preflight:
         self._protection = protection
         self._power = power
         self.install_facts = install_facts
-        self._members = members
+        self._node_machines = members
         self._reader = reader
         self._restoration = restoration
         self._boot_mode = boot_mode
         self._image_processor = image_processor
-        self._strangers = strangers
-        self._occupants = address_conflicts
+        self._unknown_systems = strangers
+        self._address_conflicts = address_conflicts
 
     async def collect(
         self,
@@ -122,10 +124,11 @@ class Preflight:
         restore: Restore | None = None,
         future: Host | None = None,
     ) -> Facts:
-        """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
+        """Collect all facts that `run_checks` needs to decide whether the host can be rebuilt.
 
-        `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
-        and `future` the stored host.
+        It queries the cluster, the host's running node, its power driver and the database. If `drain` is
+        None, the configuration decides. `new_cluster` is the name of a cluster that is not planned yet.
+        `disks` replace the configured ones, and `future` the stored host. Raises `NotFound`.
         """
         self.stop_facts_reader.admin.forget_logins()
         host = future or self._store.read(lambda db: hosts.get(db, host_id))
@@ -137,16 +140,20 @@ class Preflight:
             still_member = lookup.node(host.hostname) is not None or self._access.joins(host)
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
-        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, future))
-        member = facts.member
-        machine = await self._machine_of(member.name) if member is not None and member.online else None
+        facts = self._store.read(
+            lambda db: self._basic_facts(db, host_id, survey, password, drain, disks, future)
+        )
+        node = facts.member
+        machine = await self._machine_of(node.name) if node is not None and node.online else None
         if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
-            found = evolve(facts.host, layout=machine.layout)
-            facts = evolve(facts, host=found, plan=plan_or_reason(self._config, facts.server_type, found))
-        if member is not None and member.online and facts.credentials.ssh_key:
-            facts = evolve(facts, risks=await self._reader.risks(member.name))
-        elif member is not None and member.online:
-            facts = evolve(facts, listed_backups=await self._reader.backups(member.name, password))
+            current_host = evolve(facts.host, layout=machine.layout)
+            facts = evolve(
+                facts, host=current_host, plan=plan_or_reason(self._config, facts.server_type, current_host)
+            )
+        if node is not None and node.online and facts.credentials.ssh_key:
+            facts = evolve(facts, risks=await self._reader.risks(node.name))
+        elif node is not None and node.online:
+            facts = evolve(facts, listed_backups=await self._reader.backups(node.name, password))
         default = self._store.read(lambda db: images.default(db, facts.product))
         planned = self._access.created
         if planned is not None and not planned.exists and self._access.joins(host):
@@ -173,8 +180,11 @@ class Preflight:
         return await self._with_address_conflicts(await self._restoration.add_to(facts, restore, password))
 
     async def foresee(self, host: Host, survey: Survey | str) -> Facts:
-        """For a host that `survey` assumes to be dead. Its address and its power are not looked at."""
-        facts = self._store.read(lambda db: self._facts(db, host.id, survey, None, False, (), host))
+        """Collect the facts for a what-if rebuild of a host that `survey` assumes to be dead.
+
+        Its power control and conflicts over its address are not checked.
+        """
+        facts = self._store.read(lambda db: self._basic_facts(db, host.id, survey, None, False, (), host))
         image = self._store.read(lambda db: images.default(db, facts.product))
         facts = evolve(
             facts,
@@ -184,29 +194,38 @@ class Preflight:
         return await self._restoration.add_to(facts, None, None)
 
     async def collect_node(self, host_id: HostId, password: Secret | None = None) -> Facts:
-        """Only what the API and the database know, for a member that is not rebuilt. Raises `NotFound`."""
+        """Collect only the facts from the Proxmox VE API and the database, for a node that is not rebuilt.
+
+        Raises `NotFound`.
+        """
         host, before = self._store.read(lambda db: hosts.get(db, host_id)), self._store.read(Away.read)
-        survey = await self._ask(host, password, node_details=False)
-        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, True, ()))
+        survey = await self._survey_cluster(host, password, node_details=False)
+        facts = self._store.read(lambda db: self._basic_facts(db, host_id, survey, password, True, ()))
         return evolve(facts, away=before | facts.away)
 
     async def look_up(self, host: Host, password: Secret | None) -> Lookup:
-        """Ask the cluster, and search the machine of `host` among its members."""
-        return await self.recognize(host, await self._ask(host, password), password)
+        """Query the cluster, and search for the machine of `host` among its nodes."""
+        return await self.recognize(host, await self._survey_cluster(host, password), password)
 
     async def recognize(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
-        return await self._members.look_up(host, survey, password)
+        """Search for the machine of `host` among the nodes of an existing `survey`, whatever it is called
+        there.
+        """
+        return await self._node_machines.look_up(host, survey, password)
 
     async def collect_install_facts(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
-        """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
-        survey = await self._ask(host, password, node_details=False)
-        facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
+        """Collect only the facts that `LastCheck` needs before a node leaves its cluster.
+
+        `image` is that of the running rebuild.
+        """
+        survey = await self._survey_cluster(host, password, node_details=False)
+        facts = self._store.read(lambda db: self._basic_facts(db, host.id, survey, password, None, ()))
         facts = await self._restoration.add_config_backup_to(facts)
         return evolve(
             facts, install_facts=await self.install_facts.read(host, facts.cluster, image, password)
         )
 
-    def _facts(
+    def _basic_facts(
         self,
         db: Db,
         host_id: HostId,
@@ -216,15 +235,20 @@ class Preflight:
         disks: tuple[str, ...],
         future: Host | None = None,
     ) -> Facts:
+        """Build the basic `Facts` of a host from the database, the configuration and a finished `survey`.
+
+        `future` replaces the stored host, and `disks` its configured disks. If `drain` is None, the
+        configuration decides.
+        """
         host = future or hosts.get(db, host_id)
         if disks:
             host = evolve(host, options=evolve(host.options, disks=disks))
         server_type = self._server_types.of(host)
         product = self._server_types.product_of(host)
         image = images.default(db, product)
-        elsewhere = self._config.proxmox.installer_url
-        told = hardware.get(db, host_id)
-        has = self._access.credentials
+        installer_url = self._config.proxmox.installer_url
+        report = hardware.get(db, host_id)
+        credentials = self._access.credentials
         return Facts(
             at=now(),
             host=host,
@@ -237,9 +261,9 @@ class Preflight:
             product=product,
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
-            image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
-            image_is_new=not elsewhere and image is not None and image.proven_by is None,
-            image_refuted_by=image.refuted_by if image is not None and not elsewhere else None,
+            image=ExternalInstaller(installer_url) if installer_url else image.release if image else None,
+            image_is_new=not installer_url and image is not None and image.proven_by is None,
+            image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
             boot_mode=self._boot_mode(image),
             image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,
@@ -247,39 +271,49 @@ class Preflight:
             network_confirmed=self._config.network_confirmed,
             accepted_boot_doubts=boot_consents.of(db, host),
             has_network_booted=hosts.has_network_booted(db, host.mac),
-            hardware=told.hardware if told is not None else None,
-            others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),
+            hardware=report.hardware if report is not None else None,
+            others=tuple(_as_other_host(other) for other in hosts.everyone(db) if other.id != host_id),
             survey=survey,
             away=Away.read(db),
             last_guests=self.last_guests(host.hostname),
             credentials=Credentials(
-                password=(password or has.password) is not None,
-                token=has.token is not None,
-                ssh_key=has.key is not None,
+                password=(password or credentials.password) is not None,
+                token=credentials.token is not None,
+                ssh_key=credentials.key is not None,
             ),
             drain=self._config.proxmox.drain if drain is None else drain,
         )
 
     async def _find_unknown_system(self, facts: Facts, lookup: Lookup) -> str:
+        """Return the address at which the host runs a Proxmox system that provd does not know, or an empty
+        text.
+
+        A host with a known IP address, a node or a configuration backup is not probed.
+        """
         is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
         is_known = (
             is_known or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
         )
-        if self._strangers is None or is_known:
+        if self._unknown_systems is None or is_known:
             return ""
         known = {str(address) for other in facts.others for address in other.addresses}
-        known |= {one.address for one in self._store.read(members.everyone)}
-        return await self._strangers.find(facts.host, known)
+        known |= {node.address for node in self._store.read(members.everyone)}
+        return await self._unknown_systems.find(facts.host, known)
 
     async def _with_address_conflicts(self, facts: Facts) -> Facts:
-        if self._occupants is None:
+        """Return `facts` with the conflicts over each IP address that is new to the host."""
+        if self._address_conflicts is None:
             return facts
-        own = {facts.host.mac, *(one.mac for one in facts.install_facts.cards)}
+        own = {facts.host.mac, *(nic.mac for nic in facts.install_facts.cards)}
         ask_node = facts.cluster is not None and facts.credentials.ssh_key
-        found = [await self._occupants.find(one, own, ask_node=ask_node) for one in facts.new_addresses]
-        return evolve(facts, address_conflicts=tuple(filter(None, found)))
+        conflicts = [
+            await self._address_conflicts.find(address, own, ask_node=ask_node)
+            for address in facts.new_addresses
+        ]
+        return evolve(facts, address_conflicts=tuple(filter(None, conflicts)))
 
     async def _find_power(self, host: Host) -> PowerDriver | str | None:
+        """Return a working power driver of the host, the reason why none works, or None if none is set up."""
         with trio.move_on_after(POWER_SECONDS):
             try:
                 return await self._power.find_working(host)
@@ -287,12 +321,13 @@ class Preflight:
                 return str(exc)
         return "its power driver did not answer in time"
 
-    async def _ask(
+    async def _survey_cluster(
         self, host: Host, password: Secret | None, *, node_details: bool = True
     ) -> Survey | str | None:
-        """Ask another member than the host, because an isolated node only sees itself.
+        """Read the state of the cluster, preferably through another node than the host.
 
-        If there is none, ask the host. Returns the reason if nobody answers.
+        An isolated node only sees itself, so the host is asked only if no other node answers. Returns the
+        reason if nobody answers, and None if provd has no cluster.
         """
         if not self._access.exists:
             return None
@@ -308,13 +343,16 @@ class Preflight:
                 by_itself = await survey()
             except ClusterFailed:
                 return failure
-            with suppress(ClusterFailed):  # the members that it has just listed
+            with suppress(ClusterFailed):  # the nodes that it has just listed
                 return await survey(avoid={host.hostname})
             return by_itself
         return f"no response within {ASK_SECONDS:.0f} s"
 
 
-def _other(host: Host) -> OtherHost:
+def _as_other_host(host: Host) -> OtherHost:
+    """Return the name and the addresses of a host: its static or last known one, and its corosync links."""
     wanted = host.options.address
     known = (wanted.cidr.ip if wanted is not None else host.ip, *(host.options.links or ()))
-    return OtherHost(hostname=host.hostname, addresses=tuple(one for one in known if one is not None))
+    return OtherHost(
+        hostname=host.hostname, addresses=tuple(address for address in known if address is not None)
+    )

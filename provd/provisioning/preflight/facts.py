@@ -59,7 +59,7 @@ class OtherHost:
 
 @frozen
 class ExternalInstaller:
-    """The installer comes from another web server."""
+    """An installer that comes from another web server than provd."""
 
     url: str
 
@@ -70,18 +70,22 @@ class Peer:
 
     name: str
     system: Settings | None
-    """None: provd could not read it."""
+    """Its settings. None if provd could not read them."""
 
     def tag(self, wanted: StaticAddress | None) -> str:
-        """In the network of `wanted`, or else in that of its own management address."""
+        """Return the VLAN tag that this node uses in the network of `wanted`, or else for its management
+        address.
+
+        Empty if it uses none, or its settings are unknown.
+        """
         if self.system is None:
             return ""
-        found = (
+        uplinks = (
             network.uplinks_to(self.system, wanted.cidr.ip)
             if wanted
             else network.management_uplinks(self.system, None)
         )
-        return next((one.tag for one in simplest(found)), "")
+        return next((uplink.tag for uplink in simplest(uplinks)), "")
 
 
 @frozen(kw_only=True)
@@ -90,44 +94,54 @@ class Restoration:
 
     restore: Restore = Restore.ESSENTIALS
     present: Settings | None = None
-    """The running member. The plan is for an earlier snapshot if that is not restored yet."""
+    """The settings of the running node.
+
+    The plan is for an earlier configuration backup if that is not restored yet.
+    """
     unread: str = ""
     """Why provd could not read the old system."""
     last_saved: Settings | None = None
-    """Of a node that provd cannot read now, and that gets nothing back."""
+    """The last configuration backup of a node that provd cannot read now, and that gets nothing back."""
     unused: ConfigBackup | None = None
-    """The saved settings of a node that the cluster no longer lists, if the rebuild ignores them."""
+    """The configuration backup of a node that the cluster no longer lists, if the rebuild ignores it."""
     plan: Plan | None = None
     forecast: Forecast | None = None
     links: Mapping[int, str] = MappingProxyType({})
     """The corosync links of the old system."""
     script_problem: str = ""
     is_last_node: bool = False
-    """An unfinished operation brings the host back with the saved configuration of its cluster."""
+    """Whether an unfinished operation brings the host back with the saved configuration of its cluster."""
     released_disks: tuple[str, ...] = ()
-    """The names of the system disks with which an unfinished rebuild has passed the gate."""
+    """The names of the system disks with which an unfinished rebuild has passed the ok-to-stop gate."""
 
     @property
     def newest(self) -> Settings | None:
-        """The running system, else the saved one."""
+        """Return the newest known settings of the old system: the running ones, else those of a backup."""
         return self.present or (self.plan.old if self.plan is not None else self.last_saved)
 
     @property
     def archive_room(self) -> int:
+        """Return the bytes available for archiving the old system's files; 0 without a running node or a
+        plan.
+        """
         return self.plan.archive_room if self.plan is not None and self.present is not None else 0
 
     @property
     def unarchived(self) -> frozenset[str] | None:
-        """The paths for which the archive has no room. None: there is no archive."""
+        """Return the paths for which the archive has no room, or None if there is no archive."""
         return frozenset(self.forecast.unarchived) if self.archive_room and self.forecast else None
 
     @property
     def needs_snapshot(self) -> bool:
-        """Whether the operator was told that files of the running member come back."""
+        """Whether the rebuild needs a configuration backup, because the running node's files are to come
+        back.
+
+        The operator was told so.
+        """
         return self.present is not None and self.restore is not Restore.CLEAN
 
     def restores(self, file: str) -> bool:
-        """Whether a file of the running member comes back with its present content."""
+        """Whether a file of the running node comes back after the rebuild with its present content."""
         path, plan = file.lstrip("/"), self.plan
         if plan is None or self.present is None or path not in plan.topics.keys() & plan.old.files.keys():
             return False
@@ -138,6 +152,8 @@ class Restoration:
 
 @frozen(kw_only=True)
 class Facts(StopFacts):
+    """Everything that the preflight checks know about a host, its cluster and the requested rebuild."""
+
     at: datetime
     host: Host
     name: str = field(init=False, default=Factory(lambda self: self.host.hostname, takes_self=True))
@@ -150,77 +166,84 @@ class Facts(StopFacts):
     own_guest: str = ""
     """If provd runs in a guest on the host: a sentence that says so, without full stop."""
     own_doubt: str = ""
-    """Why provd cannot tell that."""
+    """Why provd cannot tell in which guest it runs."""
     server_type: ServerType | None
     product: Product = Product.PVE
     """What the rebuild installs."""
     plan: InstallPlan | str
-    """Or the reason why there is none."""
+    """The plan of the installation, or the reason why there is none."""
     profile: Profile = NO_PROFILE
     image: str | ExternalInstaller | None
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
     image_is_new: bool = False
-    """provd has never installed it successfully."""
+    """Whether provd has never installed the image successfully."""
     image_refuted_by: int | None = None
-    """The test installation that has found a wrong result."""
+    """The ID of the test installation in which the image gave a wrong result."""
     image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""
     network_confirmed: bool = True
     accepted_boot_doubts: frozenset[str] = frozenset()
-    """What the owner has accepted about its network boot in earlier rebuilds."""
+    """The doubts about the host's PXE boot that the owner has accepted in earlier rebuilds."""
     has_network_booted: bool = False
-    """The host's card has fetched a boot script before."""
+    """Whether the host's NIC has fetched a boot script before."""
     hardware: Hardware | None
     others: tuple[OtherHost, ...]
     address_conflicts: tuple[AddressConflict, ...] = ()
-    """Of the addresses that are new to the host."""
+    """The conflicts over the addresses that are new to the host."""
     lookup: Lookup = Factory(Lookup)
-    """Which member its machine is, whatever the host is called."""
+    """Which node the host's machine is, whatever the host is called."""
     still_member: bool = False
-    """The cluster lists the host, although its options keep it out."""
+    """Whether the cluster lists the host, although its options keep it out."""
     stranger: str = ""
-    """The address at which it runs a Proxmox system that provd does not know."""
+    """The address at which the host runs a Proxmox system that provd does not know."""
     backups: int = 0
     """How many backups of guests are on its system disk."""
     listed_backups: int | str | None = None
-    """The same from the API, or why that failed. Only read without an SSH key."""
+    """The same number from the API, or why that failed. Only read without an SSH key."""
     risks: Risks | str | None = None
-    """What that member says, or why provd could not ask it. None: it is offline, or provd has no SSH key."""
+    """What the host's node reports as at risk, or why provd could not ask it.
+
+    None if it is offline, or provd has no SSH key.
+    """
     new_cluster: str = ""
     """The name of the cluster that provd creates, until it exists."""
     power: PowerDriver | str | None = None
     """What starts the machine, or why that is not possible. None: no driver is set up."""
     is_move: bool = False
-    """The node gets a new disk or machine, and keeps its system until then."""
+    """Whether the node gets a new disk or machine, and keeps its system until then."""
     drain: bool
     sit_out: FinalBackupPlan | None = None
     restart_guests: bool = False
-    """Guests that cannot migrate live may restart to move to another member."""
+    """Whether guests that cannot migrate live may restart to move to another node."""
     keep_entry: bool = False
-    """Its entry in the cluster is kept, so its vote stays expected."""
+    """Whether the node's entry in the cluster is kept, so that its vote stays expected."""
     accept_untested: tuple[Untested, ...] = ()
     disks_unread: str = ""
-    """Why the running member could not tell what is on its disks."""
+    """Why the running node could not tell what is on its disks."""
     chooses_system: bool = False
-    """The request itself names the file system and the disks."""
+    """Whether the request itself names the file system and the disks."""
     install_facts: InstallFacts = Factory(InstallFacts)
     restoration: Restoration = Factory(Restoration)
     peer: Peer | None = None
     address_choice: AddressChoice = Factory(AddressChoice)
-    """`host` has its result."""
+    """How the management address was chosen. `host` already has the result."""
     ssh: SshSection = Factory(SshSection)
 
     onto: Target | None = None
-    """The owner has installed this system, so provd installs none."""
+    """The manual installation that is used, so that provd installs no system itself."""
 
     def taking(self, target: Target) -> "Facts":
-        """Its release takes the place of the image, and it may have its future address already."""
+        """Return these facts for a manual installation: the system `target` is used instead of an image.
+
+        Its release and hardware replace the known ones. It may have its future address already, which is no
+        conflict. The host counts as protected if provd runs on that system.
+        """
         system = target.system
         itself = [
             AddressConflict(system.ip, ""),
-            *(AddressConflict.of_card(system.ip, one.mac) for one in system.machine.links),
+            *(AddressConflict.of_card(system.ip, link.mac) for link in system.machine.links),
         ]
         is_own = runs_provd(evolve(self.host, mac=target.mac, ip=system.ip))
         return evolve(
@@ -228,7 +251,9 @@ class Facts(StopFacts):
             onto=target,
             image=target.release,
             hardware=system.hardware,
-            address_conflicts=tuple(one for one in self.address_conflicts if one not in itself),
+            address_conflicts=tuple(
+                conflict for conflict in self.address_conflicts if conflict not in itself
+            ),
             protected=self.protected or (f"provd runs on the system at {system.address}" if is_own else ""),
         )
 
@@ -236,7 +261,7 @@ class Facts(StopFacts):
 
     @property
     def disks(self) -> tuple[Disk, ...] | None:
-        """The disks that a running member has now, else those of the last hardware report."""
+        """Return the disks of the running node, else those of the last hardware report, else None."""
         if self.contents and self.machine is not None:
             known = {disk.device: disk for disk in self.machine.disks}
             return tuple(
@@ -251,19 +276,20 @@ class Facts(StopFacts):
 
     @property
     def disk_selection(self) -> DiskSelection:
+        """Return the selected system disks: those of the install plan, or in a move the present ones."""
         if self.is_move:
-            return DiskSelection(names=(), chosen=tuple(one for one in self.disks or () if one.system))
+            return DiskSelection(names=(), chosen=tuple(disk for disk in self.disks or () if disk.system))
         names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
         return DiskSelection.shown(names, self.disks, expects_list=self.boot_mode is not BootMode.PLAIN)
 
     @property
     def erased(self) -> tuple[str, ...]:
-        """The devices that a rebuild would erase, as far as they are known."""
+        """Return the devices that a rebuild would erase, as far as they are known."""
         return tuple(disk.device for disk in self.disk_selection.chosen)
 
     @property
     def stop_request(self) -> StopRequest:
-        """That of a rebuild."""
+        """Return the request to stop the node for this rebuild, as the ok-to-stop checks need it."""
         return StopRequest(
             purpose=Purpose.REBUILD,
             guests=Guests.chosen(move=self.drain, restart=self.restart_guests),
@@ -276,6 +302,10 @@ class Facts(StopFacts):
         )
 
     def own_services(self) -> Sequence[Service]:
+        """Return the services that the node depends on according to its settings, such as its DNS server.
+
+        Empty if its settings or the state of the cluster are unknown.
+        """
         settings, survey = self.restoration.newest, self.node_survey
         if settings is None or survey is None:
             return ()
@@ -288,22 +318,29 @@ class Facts(StopFacts):
 
     @property
     def wanted_addresses(self) -> tuple[IPAddress, ...]:
-        """The static addresses from the host's options."""
+        """Return the static addresses in the host's options: for management and for corosync links."""
         options = self.host.options
         static = (options.address.cidr.ip,) if options.address is not None else ()
         return (*static, *(options.links or ()))
 
     @property
     def new_addresses(self) -> list[IPAddress]:
-        """Those of them that no system of the host has had."""
-        old, member = self.restoration.newest, self.member
-        had = {str(self.host.ip), *(str(one.ip) for one in (network.addresses(old) if old else ()))}
-        had |= {str(member.address), *member.links.values()} if member is not None else set()
-        return [one for one in self.wanted_addresses if str(one) not in had]
+        """Return the static addresses in the host's options that no system of the host has had."""
+        old, node = self.restoration.newest, self.member
+        had = {
+            str(self.host.ip),
+            *(str(interface.ip) for interface in (network.addresses(old) if old else ())),
+        }
+        had |= {str(node.address), *node.links.values()} if node is not None else set()
+        return [address for address in self.wanted_addresses if str(address) not in had]
 
     @property
     def own_network(self) -> Settings | None:
-        """The old system, or else the network of the profile."""
+        """Return the settings with the host's network: the old system's, or else those built from its
+        profile.
+
+        None if there are neither.
+        """
         old, wanted = self.restoration.newest, self.host.options.address
         if old is None and wanted is not None and self.profile.network:
             with suppress(Invalid):  # The check `links` reports it.
@@ -313,57 +350,73 @@ class Facts(StopFacts):
 
     @property
     def boot_card(self) -> str | None:
-        """The name that the old system has for it."""
+        """Return the name that the old system has for the NIC that PXE boots, or None if it is unknown."""
         old = self.restoration.newest
         return network.cards(old).get(str(self.host.mac)) if old is not None else None
 
     @property
     def way_to_switch(self) -> list[Uplink]:
-        """Of another node, only the tag counts: a bond belongs to its ports of the switch."""
+        """Return the wired uplinks (NIC, VLAN tag, bond) through which the new system reaches its switch.
+
+        They come from the host's own network. Without one, only the VLAN tag of another node is taken,
+        because a bond belongs to that node's switch ports.
+        """
         if self.own_network is not None:
-            found, named = self.uplinks, None if isinstance(self.plan, str) else self.plan.management_nic
-            return simplest(found, named if named in {one.card for one in found} else self.boot_card)
+            uplinks, named = self.uplinks, None if isinstance(self.plan, str) else self.plan.management_nic
+            return simplest(
+                uplinks, named if named in {uplink.card for uplink in uplinks} else self.boot_card
+            )
         tag = self.peer.tag(self.host.options.address) if self.peer is not None else ""
         return [Uplink(str(self.host.mac), tag)] if tag else []
 
     @property
     def first_network(self) -> FirstNetwork | None:
+        """Return the VLAN tag and bond that the new system sets up at its first boot, or None if it needs
+        neither.
+        """
         way = self.way_to_switch
         if (old := self.restoration.newest) is not None:
             return first_network(old, way, {name: mac for mac, name in network.cards(old).items()})
         if (own := self.own_network) is not None:
-            return first_network(own, way, {one.card: one.card for one in way})
+            return first_network(own, way, {uplink.card: uplink.card for uplink in way})
         if self.peer is None or self.peer.system is None or self.host.options.address is None:
             return None
         return first_network(self.peer.system, way, {})
 
     @property
     def uplinks(self) -> frozenset[Uplink]:
-        """How `own_network` reaches the new system's network. Empty: unknown."""
+        """Return the uplinks through which `own_network` reaches the new system's network.
+
+        Empty if unknown.
+        """
         old, wanted, former = self.own_network, self.host.options.address, self.former_uplinks
         if old is None or wanted is None:
             return former
         # The first boot also tries to do without the tag.
-        if self.is_in_new_network and all(one.tag for one in former):
+        if self.is_in_new_network and all(uplink.tag for uplink in former):
             return former
         return network.uplinks_to(old, wanted.cidr.ip)
 
     @property
     def former_uplinks(self) -> frozenset[Uplink]:
-        """Those of the management address that `own_network` has."""
+        """Return the uplinks that carry the management address in `own_network`, the network before the
+        rebuild.
+        """
         old, known = self.own_network, self.member.address if self.member else self.host.ip
         return network.management_uplinks(old, known) if old is not None else frozenset()
 
     @property
     def is_in_new_network(self) -> bool:
-        """Whether the new address is outside all that `own_network` has."""
+        """Whether the host's new static address is outside all subnets that `own_network` has."""
         old, wanted = self.own_network, self.host.options.address
         if old is None or wanted is None:
             return False
-        return not any(wanted.cidr.ip in one.network for one in network.addresses(old))
+        return not any(wanted.cidr.ip in interface.network for interface in network.addresses(old))
 
     def untested(self, part: Untested, message: str, evidence: str) -> Check:
-        """The check of a part that needs the operator's consent."""
+        """Return the check for an untested `part`: blocked until the operator accepts the risk, then a
+        warning.
+        """
         if part in self.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
         advice = (

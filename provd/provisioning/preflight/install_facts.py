@@ -28,20 +28,22 @@ NAMES_SECONDS = 19.0
 
 @frozen(kw_only=True)
 class InstallFacts:
+    """What provd has found out about the image, the node's NICs and address, and the installer download."""
+
     image_problem: str = ""
     """What is wrong with the files of the image, as a sentence."""
     unread: str = ""
-    """Why the running member could not be read, although provd has an SSH key."""
+    """Why the running node could not be read, although provd has an SSH key."""
     cards: Sequence[PhysicalNic] = ()
-    """Of the running member. Empty: unknown."""
+    """The NICs of the running node. Empty if they are unknown."""
     lacks_boot_entry: bool = False
-    """It shows no UEFI entry for a network boot with the host's card."""
+    """Whether the node shows no UEFI entry for a PXE boot with the host's NIC."""
     address: StaticAddress | None = None
-    """Its management address."""
+    """The static management address of the running node."""
     management_ports: frozenset[str] = frozenset()
-    """As in `Present`."""
+    """The interfaces that carry the management address without a VLAN tag."""
     download_error: str | None = None
-    """Empty: the trial download worked. None: there was none."""
+    """The error of the trial download. Empty if it worked, and None if there was none."""
     names: Mapping[str, IPAddress] | str = MappingProxyType({})
     """The addresses of the host names in corosync.conf, or why they are unknown."""
 
@@ -55,60 +57,74 @@ class InstallFactsReader:
     async def read(
         self, host: Host, cluster: Cluster | None, image: Image | None, password: Secret | None
     ) -> InstallFacts:
-        found = InstallFacts(image_problem=self.image_problem(image))
+        """Check the image, resolve the names in corosync.conf, and read the host's node if it is online.
+
+        That includes a trial download of the installer: on the node, or without an SSH key on provd's
+        machine. Failures are recorded in the result.
+        """
+        facts = InstallFacts(image_problem=self.image_problem(image))
         if cluster is None:
-            return found
-        found = evolve(found, names=await self._names(host, cluster, password))
-        member = cluster.node(host.hostname)
-        if member is None or not member.online:
-            return found
+            return facts
+        facts = evolve(facts, names=await self._resolve_names(host, cluster, password))
+        node = cluster.node(host.hostname)
+        if node is None or not node.online:
+            return facts
         if self.admin.key is None and self.config.proxmox.installer_url:
-            return found  # Only the member has to reach that server.
+            return facts  # Only the node has to reach that server.
         try:
-            async with self._samples(host, None if found.image_problem else image) as samples:
+            async with self._samples(host, None if facts.image_problem else image) as samples:
                 if self.admin.key is None:
-                    return evolve(found, download_error=await download_here(samples[0]) if samples else None)
+                    return evolve(facts, download_error=await download_here(samples[0]) if samples else None)
                 with trio.fail_after(PER_NODE_SECONDS):
-                    return await self._read_node(found, member.name, host.mac, samples)
+                    return await self._read_node(facts, node.name, host.mac, samples)
         except BadImage as exc:
-            return evolve(found, image_problem=f"The image is damaged: {exc}.")
+            return evolve(facts, image_problem=f"The image is damaged: {exc}.")
         except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            return evolve(found, unread=str(exc) or f"no response within {PER_NODE_SECONDS:.0f} s")
+            return evolve(facts, unread=str(exc) or f"no response within {PER_NODE_SECONDS:.0f} s")
 
     def image_problem(self, image: Image | None) -> str:
+        """Return what is wrong with the image's files. Empty if nothing is, or no image of provd is used."""
         return "" if image is None or self.config.proxmox.installer_url else self.samples.files.problem(image)
 
     async def _read_node(
-        self, found: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
+        self, facts: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
     ) -> InstallFacts:
+        """Add the node's NICs, UEFI boot entry and static address over SSH, and try to download `samples`
+        there.
+        """
         async with self.admin.open_node(name) as session:
             cards = await read_nics(session.run)
-            found = evolve(found, cards=cards, unread="" if cards else "it reported no network card")
+            facts = evolve(facts, cards=cards, unread="" if cards else "it reported no network card")
             if cards and (await session.run(boot_entry_command(mac))).exit_status != 0:
-                found = evolve(found, lacks_boot_entry=True)
+                facts = evolve(facts, lacks_boot_entry=True)
             with suppress(ProfileFailed):  # It has no static address.
                 present = await read_current_settings(session.run, HostOptions())
-                found = evolve(
-                    found, address=present.options.address, management_ports=present.management_ports
+                facts = evolve(
+                    facts, address=present.options.address, management_ports=present.management_ports
                 )
             if samples:
                 error = await download_on_node(session.run, self.config.server.public_url, samples)
-                found = evolve(found, download_error=error)
-        return found
+                facts = evolve(facts, download_error=error)
+        return facts
 
     @asynccontextmanager
     async def _samples(self, host: Host, image: Image | None) -> AsyncIterator[Sequence[Sample]]:
-        if elsewhere := self.config.proxmox.installer_url:
-            yield [Sample(f"{elsewhere}/{name}") for name in (KERNEL, INITRD, ISO)]
+        """Provide the installer files for a trial download while the context is open.
+
+        They are those of the external web server, or else a sample of `image`, or else none.
+        """
+        if url := self.config.proxmox.installer_url:
+            yield [Sample(f"{url}/{name}") for name in (KERNEL, INITRD, ISO)]
         elif image is None:
             yield []
         else:
             async with self.samples.offer(image, host.id) as sample:
                 yield [sample]
 
-    async def _names(
+    async def _resolve_names(
         self, host: Host, cluster: Cluster, password: Secret | None
     ) -> Mapping[str, IPAddress] | str:
+        """Return the addresses of the host names in corosync.conf, or the reason why they are unknown."""
         try:
             with trio.fail_after(NAMES_SECONDS):
                 return await resolve_names(self.admin, cluster, host.hostname, password)

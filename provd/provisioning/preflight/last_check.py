@@ -1,4 +1,4 @@
-"""Checks again that a member can come back, right before it leaves: moving its guests can take hours."""
+"""Checks again that a node can come back, right before it leaves: moving its guests can take hours."""
 
 from attrs import frozen
 
@@ -16,30 +16,42 @@ CHECKS = (image.image, image.download, installation.plan, network.nic, network.p
 
 @frozen(eq=False)
 class LastCheck:
+    """Repeats the checks of the image, the plan and the network right before a node leaves its cluster."""
+
     preflight: Preflight
 
     async def run(self, context: OperationContext) -> None:
-        """Raises `CannotInstall`, and `ClusterFailed` if the cluster does not answer."""
+        """Repeat the checks of the image, download, plan and network with current facts about the host.
+
+        Raises `CannotInstall` if one blocks that the operator has not overridden or cannot override, and
+        `ClusterFailed` if the cluster does not answer.
+        """
         facts = await self.preflight.collect_install_facts(context.host, context.password, _image(context))
         if isinstance(facts.survey, str):
             raise ClusterFailed(facts.survey)
         overridden = context.store.read(lambda db: safeguards.of(db, context.operation.id)).overridden
         results = filter(None, (check(facts) for check in CHECKS))
-        if blockers := [one for one in results if one.blocks and (one.final or one.name not in overridden)]:
+        if blockers := [
+            check for check in results if check.blocks and (check.final or check.name not in overridden)
+        ]:
             raise CannotInstall(
                 f"{context.node} stays in the cluster, because it might not come back. "
-                + " ".join(one.message for one in blockers),
-                evidence=dict.fromkeys(one.evidence for one in blockers if one.evidence),
-                advice=dict.fromkeys(one.advice for one in blockers if one.advice),
+                + " ".join(check.message for check in blockers),
+                evidence=dict.fromkeys(check.evidence for check in blockers if check.evidence),
+                advice=dict.fromkeys(check.advice for check in blockers if check.advice),
             )
 
     def require_image(self, context: OperationContext) -> None:
-        """For a rebuild that continues after `run`, perhaps from a backup. Raises `CannotInstall`."""
+        """Raise `CannotInstall` if something is wrong with the files of the operation's image.
+
+        This is for a rebuild that continues after `run`, perhaps from a backup of provd.
+        """
         if problem := self.preflight.install_facts.image_problem(_image(context)):
             raise CannotInstall(problem, advice=[IMPORT_AGAIN])
 
 
 def _image(context: OperationContext) -> Image | None:
+    """Return the image that the operation installs, or None if it has none."""
     read = context.store.read
     image_id = read(lambda db: operations.image_of(db, context.operation.id))
     return read(lambda db: images.get(db, image_id)) if image_id is not None else None

@@ -1,4 +1,4 @@
-"""Asks a running member what its cluster does not know. Each method returns the reason if that fails."""
+"""Asks a running node what its cluster does not know. Each method returns the reason if that fails."""
 
 from urllib.parse import quote
 
@@ -21,7 +21,10 @@ class NodeReader:
     connection: ClusterConnection
 
     async def risks(self, node: str) -> Risks | str:
-        """Needs the SSH key."""
+        """Read over SSH what a rebuild of the node puts at risk, such as key files and Ceph services.
+
+        Returns the reason if that fails. Needs the SSH key.
+        """
         with trio.move_on_after(READ_SECONDS):
             try:
                 async with self.admin.open_node(node) as session:
@@ -31,14 +34,17 @@ class NodeReader:
         return f"no response within {READ_SECONDS:.0f} s"
 
     async def backups(self, node: str, password: Secret | None) -> int | str:
-        """How many backups of guests are in its storage `local`, for access without an SSH key."""
+        """Count the guest backups in the node's storage `local` through the API, or return why that failed.
+
+        This is for access without an SSH key.
+        """
         path = f"/nodes/{quote(node, safe='')}/storage/local/content?content=backup"
         with trio.move_on_after(READ_SECONDS):
             try:
-                member = await self.connection.member(password)
-                if not member.is_root:  # The API silently omits what a token may not restore.
-                    return f"{member.user} may not see all backups"
-                return len(rows(await member.get(path), f"{member.name}{path}"))
+                api = await self.connection.member(password)
+                if not api.is_root:  # The API silently omits what a token may not restore.
+                    return f"{api.user} may not see all backups"
+                return len(rows(await api.get(path), f"{api.name}{path}"))
             except ClusterFailed as exc:
                 return str(exc)
         return f"no response within {READ_SECONDS:.0f} s"

@@ -14,16 +14,21 @@ from provd.store.host_os import config_backup
 
 READ_SECONDS = 19.0
 MOST_OPENED = 3
+"""The highest number of configuration backups that are opened."""
 
 
 async def find_peer(old_system: SystemReader, facts: Facts, password: Secret | None) -> Peer | None:
-    """One with a tag comes first, because the new system also tries to do without."""
+    """Return another node of the cluster whose VLAN tag the host can take, or None if it needs or has none.
+
+    Only a host that is not online and has no known network needs one. Configuration backups are tried first,
+    and then a running node. A node with a tag is preferred, because the new system also tries to do without.
+    """
     if facts.rest is None or facts.is_online or facts.own_network is not None:
         return None
     wanted = facts.host.options.address
-    if saved := await _saved(old_system, {one.name.lower() for one in facts.rest.nodes}):
-        return max(saved, key=lambda one: bool(one.tag(wanted)))
-    name = next((one.name for one in facts.rest.nodes if one.online), None)
+    if saved := await _peers_from_backups(old_system, {node.name.lower() for node in facts.rest.nodes}):
+        return max(saved, key=lambda peer: bool(peer.tag(wanted)))
+    name = next((node.name for node in facts.rest.nodes if node.online), None)
     if name is None or wanted is None:
         return None
     with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed, SshFailed, ProfileFailed):
@@ -31,17 +36,21 @@ async def find_peer(old_system: SystemReader, facts: Facts, password: Secret | N
     return Peer(name, None)
 
 
-async def _saved(old_system: SystemReader, names: set[str]) -> list[Peer]:
+async def _peers_from_backups(old_system: SystemReader, names: set[str]) -> list[Peer]:
+    """Return up to `MOST_OPENED` of the named hosts as peers, with their latest configuration backups.
+
+    Hosts without a readable backup are left out.
+    """
     newest = old_system.store.read(
         lambda db: {
-            one.hostname: config_backup.latest(db, one.id)
-            for one in hosts.everyone(db)
-            if one.hostname in names
+            host.hostname: config_backup.latest(db, host.id)
+            for host in hosts.everyone(db)
+            if host.hostname in names
         }
     )
-    found: list[Peer] = []
-    for name, snapshot in newest.items():
-        if snapshot is not None and len(found) < MOST_OPENED:
+    peers: list[Peer] = []
+    for name, backup in newest.items():
+        if backup is not None and len(peers) < MOST_OPENED:
             with suppress(StoreError, ProfileFailed):
-                found.append(Peer(name, await old_system.open(snapshot)))
-    return found
+                peers.append(Peer(name, await old_system.open(backup)))
+    return peers

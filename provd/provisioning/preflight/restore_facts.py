@@ -33,28 +33,37 @@ from provd.store.host_os import config_backup
 READ_SECONDS = 45.0
 
 DEBIAN = {"8": "bookworm", "9": "trixie", "10": "forky"}
-"""By the major release of Proxmox VE."""
+"""The code name of Debian, by the major release of Proxmox VE."""
 
 _PRESENT_DATA = re.compile(
     r"provd/(stock|unmeasured|covered|not-uncovered|guests|guest-volumes|storage-places|datasets|volumes)"
 )
-"""A snapshot restores the settings, but it is today's data that is erased."""
+"""The entries that describe data.
+
+A configuration backup restores the settings, but it is today's data that is erased.
+"""
 
 
 async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
+    """Compute what `plan` restores, changes and loses, given the Debian release of the new image."""
     old = plan.old.release
     release = DEBIAN.get(str(facts.image).partition(".")[0], old) if old else ""
     return await trio.to_thread.run_sync(forecast, plan, release)
 
 
 def _with_present_data(saved: Settings, present: Settings) -> Settings:
+    """Return the `saved` settings, with their entries about guests, volumes and other data from `present`."""
     return Settings(
-        {path: one for path, one in saved.entries.items() if not _PRESENT_DATA.fullmatch(path)}
-        | {path: one for path, one in present.entries.items() if _PRESENT_DATA.fullmatch(path)}
+        {path: entry for path, entry in saved.entries.items() if not _PRESENT_DATA.fullmatch(path)}
+        | {path: entry for path, entry in present.entries.items() if _PRESENT_DATA.fullmatch(path)}
     )
 
 
 def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
+    """Return the system disks that the unfinished rebuild which pinned this backup has selected.
+
+    Empty unless that rebuild has passed the ok-to-stop gate.
+    """
     if pinned is None or pinned.operation_id is None or safeguards.of(db, pinned.operation_id).stayed is None:
         return ()
     selection = disk_selections.find(db, pinned.operation_id)
@@ -63,11 +72,19 @@ def _released_disks(db: Db, pinned: ConfigBackup | None) -> tuple[str, ...]:
 
 @frozen(eq=False)
 class RestorationReader:
+    """Reads the old system of a host, from its running node or a configuration backup."""
+
     config: Config
     old_system: SystemReader
 
     async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
-        """`restore` None: as chosen for an unfinished rebuild, else the essentials."""
+        """Return `facts` with the old system's settings, and the plan and forecast of what a rebuild
+        restores.
+
+        The settings come from the running node or a configuration backup. It also updates the host's address,
+        and finds a peer for the VLAN tag. If `restore` is None, the choice of an unfinished rebuild applies,
+        or else the essentials.
+        """
         pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
         restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
         found, saved = Restoration(restore=restore, script_problem=await self._script_problem(facts)), None
@@ -106,19 +123,22 @@ class RestorationReader:
         facts = self._with_newest_address(facts, found.present or saved or found.last_saved, source)
         if (old := saved or found.present) is not None and old.source:
             plan = self.old_system.plan(facts.host, old, restore, 0 if found.present is None else None)
-            lists = await forecast_for(plan, facts)
+            preview = await forecast_for(plan, facts)
             if pinned is not None and saved is not None and found.present is not None:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
-                lists.lost.append(
+                preview.lost.append(
                     Item(f"{since}: provd restores those settings until the host has no unfinished steps")
                 )
             entry = facts.member or (pinned.facts.membership if pinned else None)
-            found = evolve(found, plan=plan, forecast=lists, links=entry.links if entry else {})
+            found = evolve(found, plan=plan, forecast=preview, links=entry.links if entry else {})
         facts = evolve(facts, restoration=found)
         return evolve(facts, peer=await find_peer(self.old_system, facts, password))
 
     async def add_config_backup_to(self, facts: Facts) -> Facts:
-        """For a running rebuild, which has saved the system already."""
+        """Return `facts` with the restore plan from the host's pinned configuration backup, if there is one.
+
+        This is for a running rebuild, which has saved the system already.
+        """
         pinned = self.old_system.store.read(lambda db: config_backup.pinned(db, facts.host.id))
         if pinned is None or not pinned.has_archive:
             return facts
@@ -128,7 +148,11 @@ class RestorationReader:
     def _with_newest_address(
         self, facts: Facts, system: Settings | None, source: ConfigBackup | None
     ) -> Facts:
-        """In place of an option that provd only remembers."""
+        """Return `facts` with the host's newest known address, and an install plan for it.
+
+        That replaces an option `address` which a system has already used, and which may be outdated. An
+        option that was never used stays.
+        """
         if facts.host.address_used_at is None:
             return facts
         choice = choose_address(facts.host, system, source, facts.member)
@@ -137,7 +161,10 @@ class RestorationReader:
         return evolve(facts, host=host, plan=plan, address_choice=choice)
 
     def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
-        """Adds address, domain and time zone where no other source has them, as without an SSH key."""
+        """Return `facts` with the address, domain and time zone of `present` where no other source has them.
+
+        That is the case without an SSH key.
+        """
         if facts.install_facts.address is None:
             facts = evolve(
                 facts, install_facts=evolve(facts.install_facts, address=network.static_address(present))
@@ -149,6 +176,7 @@ class RestorationReader:
         return facts if isinstance(plan, str) else evolve(facts, host=host, plan=plan)
 
     async def _script_problem(self, facts: Facts) -> str:
+        """Return why the script of the host's profile cannot be read. Empty if it can, or there is none."""
         try:
             if facts.profile.script:
                 await own_script.read(self.old_system.profiles.scripts / facts.profile.script)

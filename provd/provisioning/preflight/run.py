@@ -1,4 +1,4 @@
-"""Whether a host can be rebuilt, checked before anything is erased. A pure function of the `Facts`."""
+"""Checks whether a host can be rebuilt, before anything is erased. A pure function of the `Facts`."""
 
 from collections.abc import Callable, Sequence
 from datetime import datetime
@@ -116,26 +116,28 @@ INSTALLING = frozenset(
         ),
     }
 )
-"""They are about the network boot and the installer."""
+"""The checks about the PXE boot and the installer."""
 
-JOINING = tuple(one for one in CHECKS if one not in INSTALLING)
-"""They also apply to a system that the owner has installed."""
+JOINING = tuple(check for check in CHECKS if check not in INSTALLING)
+"""The checks that also apply to a manual installation."""
 
 
 @frozen(kw_only=True)
 class PreflightReport:
+    """The results of all checks before an operation on a host."""
+
     host_id: HostId
     hostname: str
     at: datetime
     checks: tuple[Check, ...]
     participle: str = "rebuilt"
-    """What the host can be, if no check blocks it."""
+    """The word that completes “The host can be …” in messages."""
     outlook: Outlook = Factory(Outlook)
-    """Of an update or a restart."""
+    """What an update or a reboot would do."""
 
     @property
     def verdict(self) -> Result:
-        """`blocked`, `warning` or `ok`."""
+        """Return the overall result of the checks: `blocked`, else `warning`, else `ok`."""
         if self.blockers:
             return Result.BLOCKED
         warnings = any(check.result is Result.WARNING for check in self.checks)
@@ -143,6 +145,7 @@ class PreflightReport:
 
     @property
     def message(self) -> str:
+        """Return a sentence that says whether the operation can start, and which checks block it."""
         if self.blockers:
             names = ", ".join(check_words(check.name) for check in most_urgent_first(self.blockers))
             return f"Blocked: {self.hostname} cannot be {self.participle} now ({names})."
@@ -158,29 +161,36 @@ class PreflightReport:
 
     @property
     def final_blockers(self) -> tuple[Check, ...]:
-        """Those that cannot be forced."""
+        """Return the blocking checks that cannot be overridden."""
         return tuple(check for check in self.blockers if check.final)
 
     @property
     def given_up(self) -> tuple[Guest, ...]:
-        """The guests that an override of the blocked checks gives up."""
-        found = {guest.vmid: guest for check in self.blockers for guest in check.guests}
-        return tuple(found[vmid] for vmid in sorted(found))
+        """Return the guests that are discarded if the blocking checks are overridden, sorted by ID."""
+        by_vmid = {guest.vmid: guest for check in self.blockers for guest in check.guests}
+        return tuple(by_vmid[vmid] for vmid in sorted(by_vmid))
 
     @property
     def overridable(self) -> bool:
-        """All blocked checks can be forced."""
+        """Whether checks block, and all of them can be overridden."""
         return bool(self.blockers) and not self.final_blockers
 
     def raise_unless_named(self, forced: Sequence[str]) -> None:
-        """Raises `BlockedByChecks`. `forced` has the names of the checks that the operator overrides."""
-        left = (one for one in self.blockers if one.final or one.needs_consent or one.name not in forced)
-        evolve(self, checks=tuple(left)).raise_if_blocked()
+        """Raise `BlockedByChecks` unless `forced` names every blocking check.
+
+        `forced` has the names of the checks that the operator overrides. A check that is final or needs
+        consent blocks even if it is named.
+        """
+        remaining = (
+            check for check in self.blockers if check.final or check.needs_consent or check.name not in forced
+        )
+        evolve(self, checks=tuple(remaining)).raise_if_blocked()
 
     def raise_if_blocked(self, *, forced: bool = False, override: str = "") -> None:
-        """Raises `BlockedByChecks`; if `forced`, only for checks that cannot be forced.
+        """Raise `BlockedByChecks` if a check blocks; with `forced`, only for checks that cannot be
+        overridden.
 
-        `override` says how to force the others.
+        `override` is a sentence that says how to override the others.
         """
         if checks := self.final_blockers if forced else self.blockers:
             reasons = " ".join(f"{check.name}: {check.message}" for check in checks)
@@ -199,15 +209,19 @@ class BlockedByChecks(Conflict):
 
 
 def run_checks(facts: Facts) -> PreflightReport:
-    """The gate says whether the cluster can do without the host. Where it objects, its check counts."""
-    found = [*check_target(facts), *(check(facts) for check in (JOINING if facts.onto else CHECKS))]
-    checks = {one.name: one for one in found if one is not None}
-    for one in conditions.check(facts.stop_request, facts):
-        if one.blocks or one.name not in checks or not checks[one.name].blocks:
-            checks[one.name] = one
+    """Run all preflight checks and the ok-to-stop conditions on `facts`, and return the report.
+
+    A manual installation skips the checks about the installer. The conditions say whether the cluster can do
+    without the host. Each replaces the check of the same name, unless only that check blocks.
+    """
+    results = [*check_target(facts), *(check(facts) for check in (JOINING if facts.onto else CHECKS))]
+    checks = {check.name: check for check in results if check is not None}
+    for condition in conditions.check(facts.stop_request, facts):
+        if condition.blocks or condition.name not in checks or not checks[condition.name].blocks:
+            checks[condition.name] = condition
     return PreflightReport(
         host_id=facts.host.id,
         hostname=facts.name,
         at=facts.at,
-        checks=tuple(with_usb_stick(one, facts) for one in checks.values()),
+        checks=tuple(with_usb_stick(check, facts) for check in checks.values()),
     )

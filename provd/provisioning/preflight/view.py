@@ -112,6 +112,7 @@ class PreflightView(TypedDict):
 
 
 def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
+    """Build the API's view of a preflight: its verdict and checks, and the affected disks and guests."""
     erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
     selection, guests = facts.disk_selection, plan_guests(facts.stop_request, facts)
     backups = BackupPlan.of(facts.stop_request, facts)
@@ -130,9 +131,9 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "only_node": facts.is_only_node,
         "guests": [guest.label for guest in facts.guests],
         "given_up": given_up_view(report),
-        "restarting": [one.guest.label for one in guests.moves if one.way is Way.RESTARTS],
-        "interrupted": [one.label for one in guests.restarted],
-        "sitting_out": [one.label for one in guests.sitting_out or immovable(facts.stop_request, facts)],
+        "restarting": [move.guest.label for move in guests.moves if move.way is Way.RESTARTS],
+        "interrupted": [guest.label for guest in guests.restarted],
+        "sitting_out": [guest.label for guest in guests.sitting_out or immovable(facts.stop_request, facts)],
         "back_up_guests": facts.sit_out is not None,
         "backup_storage": backups.decided().storage if backups else "",
         "backup_storages": list(backups.choices) if backups else [],
@@ -144,21 +145,26 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "restore": facts.restoration.restore,
         "untested": untested_parts(report.checks),
         "accept_untested": facts.accept_untested,
-        "forecast": forecast_view(found, report) if (found := lists(facts)) else None,
+        "forecast": forecast_view(forecast, report) if (forecast := lists(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }
 
 
 def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
+    """Return the untested parts of a rebuild whose checks need the operator's consent."""
     return [Untested(check.name) for check in checks if check.needs_consent]
 
 
 def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:
+    """Build the API's list of the guests that are discarded if the blocking checks are overridden."""
+
     def text(guest: Guest) -> str:
+        """Return the guest's label, with its node if that is not the checked host."""
         return guest.label if guest.node.lower() == report.hostname else f"{guest.label} on {guest.node}"
 
     return [
-        {"vmid": one.vmid, "name": one.name, "node": one.node, "text": text(one)} for one in report.given_up
+        {"vmid": guest.vmid, "name": guest.name, "node": guest.node, "text": text(guest)}
+        for guest in report.given_up
     ]
 
 
@@ -172,25 +178,27 @@ def preflight_check_view(check: Check) -> PreflightCheckView:
     }
 
 
-def forecast_view(found: Forecast, report: PreflightReport) -> ForecastView:
+def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
+    """Build the API's view of what a rebuild restores, changes, archives and loses, with discarded guests."""
+
     def views(items: Sequence[Item]) -> Sequence[ForecastItemView]:
         return [
             {
-                "text": str(one),
-                "title": one.heading,
-                "names": one.names,
-                "size": one.size,
-                "blocks": one.breaks,
-                "usual": one.is_usual,
+                "text": str(item),
+                "title": item.heading,
+                "names": item.names,
+                "size": item.size,
+                "blocks": item.breaks,
+                "usual": item.is_usual,
             }
-            for one in items
+            for item in items
         ]
 
-    names = tuple(one["text"] for one in given_up_view(report))
+    names = tuple(guest["text"] for guest in given_up_view(report))
     guests = [Item("guests that you give up", names, breaks=True)] if names else []
     return {
-        "comes_back": views(found.comes_back),
-        "changes": views([*found.changes, *found.saved]),
-        "archived": views(found.archived),
-        "lost": views([*guests, *found.lost]),
+        "comes_back": views(forecast.comes_back),
+        "changes": views([*forecast.changes, *forecast.saved]),
+        "archived": views(forecast.archived),
+        "lost": views([*guests, *forecast.lost]),
     }

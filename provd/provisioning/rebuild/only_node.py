@@ -17,9 +17,14 @@ from provd.provisioning.rebuild.steps import only_node
 _INSTEAD = {leave.RELEASE.name: only_node.RELEASE, leave.LEAVE.name: only_node.RESTART}
 
 
-def _steps(step: Step) -> Iterator[Step]:
+def _adapt_step(step: Step) -> Iterator[Step]:
+    """Yield the steps that take the place of `step` in a rebuild that also supports the only node.
+
+    The steps that release a node and leave the cluster get an alternative for the only node. The boot steps
+    end if the old system answers. All others stay as they are.
+    """
     if step.name in _INSTEAD:
-        yield evolve(step, when=lambda it: step.when(it) and not is_only_node(it))
+        yield evolve(step, when=lambda situation: step.when(situation) and not is_only_node(situation))
         yield _INSTEAD[step.name]
     elif step.name in (boot_steps.BOOT.name, boot_steps.START_INSTALLER.name):
         yield steps.while_old_system_is_off(step)
@@ -28,9 +33,15 @@ def _steps(step: Step) -> Iterator[Step]:
 
 
 def with_only_node(rebuild: Definition) -> Definition:
+    """Return the rebuild, extended with the steps and advice for the only node of a cluster."""
+
     def explain(context: Context, reason: Reason) -> Reason:
+        """Explain a failure as the rebuild does, with added advice on how to continue with the only node."""
         advice = only_node.way_on(context) if context.plans(only_node.RELEASE.name) else ()
         return rebuild.explain(context, evolve(reason, advice=[*reason.advice, *advice]))
 
-    phases = [evolve(one, steps=[new for old in one.steps for new in _steps(old)]) for one in rebuild.phases]
+    phases = [
+        evolve(phase, steps=[new for old in phase.steps for new in _adapt_step(old)])
+        for phase in rebuild.phases
+    ]
     return evolve(rebuild, phases=phases, explain=explain)

@@ -53,8 +53,9 @@ SAVE_AND_EMPTY = (
     back_up.BACK_UP_GUESTS,
     replication.SUSPEND_REPLICATION,
 )
+"""The steps that save a node's configuration and files, and move or back up its guests."""
 PREPARE = (*SAVE_AND_EMPTY, steps.STOP_CEPH, RELEASE_FOR_REBUILD)
-"""A member works as before until the last of these has ended."""
+"""The steps before a node leaves its cluster. It works as before until the last of them has ended."""
 
 BEFORE_JOIN = (
     join.CONFIRM,
@@ -91,6 +92,12 @@ AFTER_JOIN = (
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
+    """Record the start of a rebuild. A node first has to leave its cluster; other hosts get the installer
+    now.
+
+    For a node, it saves the departure and the safeguards, and begins a configuration backup. A manual
+    installation gets no installer.
+    """
     prepare_installation(services, change, host, operation, options)
     boot_consents.put(change.db, host, operation.id, options.accepted_boot_doubts)
     if options.member is not None:
@@ -105,7 +112,10 @@ def _start(
 def prepare_installation(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
-    """Save what the new system needs, without offering the installer. Raises `Conflict`."""
+    """Save what the new system needs, such as its temporary SSH key, without offering the installer.
+
+    Raises `Conflict` if the host is protected, its state allows no rebuild, or there is no image.
+    """
     if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
         raise Conflict(f"{host.hostname} is {host.state} and cannot be rebuilt now")
     if host.protected:
@@ -125,6 +135,7 @@ def prepare_installation(
 def _prepare_installer(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
+    """Save what the installer needs: the expected machine, layout, disks, first network and image."""
     _expect_machine(change, host, operation, options)
     if options.layout is not None:
         hosts.set_layout(change.db, host.id, options.layout)
@@ -139,21 +150,23 @@ def _prepare_installer(
 def _start_rejoin(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
+    """Record the start of a retry from the join. Raises `Conflict` if no temporary key was kept for that."""
     if rejoins.of(change.db, host.id, change.at) is None:
-        is_member = host.state is State.FAILED and join.has_joined(change.db, host.id)
-        way = (
+        is_joined = host.state is State.FAILED and join.has_joined(change.db, host.id)
+        advice = (
             f"It has joined the cluster. {join.MARK_AS_READY}"
-            if is_member
+            if is_joined
             else "Rebuild, replace or add it again."
         )
         raise Conflict(
             f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
-            f"provd's temporary key was removed from the host. {way}"
+            f"provd's temporary key was removed from the host. {advice}"
         )
     change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
 
 
-def _check(context: Context) -> None:
+def _require_key_and_image(context: Context) -> None:
+    """Require that the temporary SSH key can be decrypted, and an intact image if the node has yet to leave."""
     if context.ending is None:
         context.services.keys.check(context)
     if context.must_leave:
@@ -161,11 +174,13 @@ def _check(context: Context) -> None:
 
 
 def _resume(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Renew the time for which the installer is offered, if a resumed operation still waits for it."""
     if BOOTS[host.state] is Boots.INSTALLER:
         hosts.arm(change.db, host.id, services[HostDeadlines].installer_end(host, operation, change.at))
 
 
 def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Record a successful rebuild: mark the host as ready, and update its identity and the inventory."""
     joined = join.has_joined(change.db, host.id)
     result = "in the cluster" if joined else "ready, without a cluster"
     host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
@@ -177,6 +192,7 @@ def _complete(services: Services, change: Change, host: Host, operation: Operati
 
 
 def _expect_machine(change: Change, host: Host, operation: Operation, options: RebuildOptions) -> None:
+    """Record which machine may answer for the host in this rebuild, and log if the first one is trusted."""
     trust = options.trust_first_machine
     identities.update(
         change.db, host.id, lambda known: known.before_rebuild(options.machine, trust_first=trust)
@@ -194,6 +210,7 @@ def _expect_machine(change: Change, host: Host, operation: Operation, options: R
 
 
 def _keep_address(change: Change, host: Host, operation: Operation, address: StaticAddress) -> None:
+    """Save the node's present address as the host's option `address`, and log that."""
     hosts.set_options(change.db, host.id, evolve(host.options, address=address))
     hosts.use_address(change.db, host.id, change.at)
     message = f"{host.hostname} keeps its address: {address.cidr} was saved as its option `address`"
@@ -203,6 +220,7 @@ def _keep_address(change: Change, host: Host, operation: Operation, address: Sta
 
 
 def _record_overridden(change: Change, host: Host, operation: Operation, checks: Sequence[Check]) -> None:
+    """Log a warning with the blocking checks that the operator has overridden."""
     names = ", ".join(check.name for check in checks)
     reasons = " ".join(check.message for check in checks)
     change.note(
@@ -217,7 +235,10 @@ def _record_overridden(change: Change, host: Host, operation: Operation, checks:
 
 
 def _choose_image(change: Change, host: Host, operation: Operation, product: Product) -> None:
-    """This operation installs the image that is the default now, even if the default changes."""
+    """Fix the product's current default image for this operation, even if the default changes later.
+
+    It logs a warning if the host has too little memory for it. Raises `Conflict` if there is no image.
+    """
     image = images.default(change.db, product)
     if image is None:
         raise Conflict(
@@ -239,28 +260,39 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
 
 
 def in_state(state: State, *taken: Step) -> Phase:
+    """Return the phase with the steps `taken` while the host is in `state`, titled after that state."""
     return Phase(state, MILESTONES[state].title, taken)
 
 
 def _unless_joined(step: Step) -> Step:
-    """A member must not restart, change its network or join again."""
-    return evolve(step, when=lambda it: step.when(it) and join.JOIN.name not in it.done)
+    """Return the step, planned only if the host has not joined yet.
+
+    A node must not reboot, change its network or join again.
+    """
+    return evolve(step, when=lambda situation: step.when(situation) and join.JOIN.name not in situation.done)
 
 
 def _start_guests_once(step: Step) -> Step:
-    """The owner may have shut guests down since they were started."""
+    """Return the step unchanged, except that the one that starts guests is skipped if it is done already.
+
+    The owner may have shut guests down since they were started.
+    """
     if step is not autostart.START_GUESTS:
         return step
-    return evolve(step, when=lambda it: step.when(it) and step.name not in it.done)
+    return evolve(step, when=lambda situation: step.when(situation) and step.name not in situation.done)
 
 
 def with_servers(some: Iterable[Step]) -> list[Step]:
-    """A restore can outlast the temporary key, and its failure must not fail the node."""
+    """Return the steps with those added that start the host's infrastructure guests.
+
+    These start after the temporary key is removed, because a restore can outlast the key, and its failure
+    must not fail the node.
+    """
     return list(start_servers.with_servers(some, after=temporary_key.REMOVE_KEY))
 
 
 _LOST_GUESTS = evolve(
-    restore_steps.RESTORE_GUESTS, when=lambda it: restore_steps.RESTORE_GUESTS.name in it.owed
+    restore_steps.RESTORE_GUESTS, when=lambda situation: restore_steps.RESTORE_GUESTS.name in situation.owed
 )
 
 READY = Phase(State.READY, "Ready")
@@ -275,7 +307,9 @@ PHASES = [
     in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
     READY,
 ]
-"""Without the steps for servers and for guests that have lost their disks."""
+"""The phases of a rebuild, without the steps for infrastructure guests and for guests that have lost their
+disks.
+"""
 
 *_UNTIL_JOIN, _JOIN, _ = (evolve(phase, steps=with_servers(phase.steps)) for phase in PHASES)
 
@@ -287,7 +321,7 @@ REBUILD = Definition(
     ],
     options=RebuildOptions,
     on_start=_start,
-    on_run=_check,
+    on_run=_require_key_and_image,
     on_resume=_resume,
     on_success=_complete,
     on_failure=temporary_key.keep_for_retry,

@@ -19,7 +19,7 @@ class RebuildOptions(OperationOptions):
     machine: Identity | None = None
     """The machine of the node, if it has the MAC address of the host."""
     manual_install: ManualInstall | None = None
-    """The system that the owner has installed. The operation takes it, and offers no installer."""
+    """The system that the owner has installed. The operation uses it, and offers no installer."""
     temporary_key: bytes = field(default=b"", repr=False)
     """The seed of the SSH key that the manual installation accepts already."""
     kept_address: StaticAddress | None = None

@@ -1,4 +1,4 @@
-"""Checks the request for a rebuild, and starts it. Its steps are in `kinds/rebuild.py`."""
+"""Checks the request for a rebuild, and starts it. Its steps are in `operation.py`."""
 
 from collections.abc import Sequence
 from typing import Annotated
@@ -80,6 +80,8 @@ class RebuildRequest:
 
 @frozen(kw_only=True, eq=False)
 class RebuildStarter:
+    """Checks requests for a rebuild and starts them, for a single host or a node of a rollout."""
+
     access: ClusterAccess
     admin: ClusterAdmin
     fleet: Fleet
@@ -89,7 +91,8 @@ class RebuildStarter:
     installer_access: InstallerAccess
 
     async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, Facts]:
-        """Run the checks without starting anything.
+        """Run the preflight checks of a rebuild without starting anything, and return the report and the
+        facts.
 
         Raises `Invalid`, and `Conflict` if provd cannot test the hardware or the host is being moved.
         """
@@ -116,9 +119,11 @@ class RebuildStarter:
     async def start(
         self, host_id: HostId, request: RebuildRequest, by: str, turn: RolloutNode | None = None
     ) -> Operation:
-        """`turn`: it is part of a rollout, whose checks may have promised an archive.
+        """Run the preflight checks, and start the rebuild unless one blocks that the request does not
+        override.
 
-        Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
+        `turn` is the host's entry in a rollout, whose checks may have promised an archive. Raises
+        `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
         """
         host = self.fleet.host(host_id)
         if request.force not in (None, host.hostname):
@@ -133,7 +138,7 @@ class RebuildStarter:
         report, facts = await self.check(host_id, request)
         if turn is not None:
             await self._require_same_system(facts)
-        unseen = _is_unseen(request, report)
+        unseen = _has_unseen_blocker(request, report)
         report.raise_if_blocked(
             forced=request.force is not None and not unseen,
             override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
@@ -147,7 +152,10 @@ class RebuildStarter:
         return operation
 
     async def _require_same_system(self, facts: Facts) -> None:
-        """An old record of a rollout can list a node as waiting, although it has had its turn."""
+        """Raise `Conflict` if the node was reinstalled or has left the cluster since its rollout began.
+
+        An old record of a rollout can list a node as waiting, although it was rebuilt already.
+        """
         baseline = self.fleet.store.read(lambda db: baselines.of_rollout(db, facts.host.id))
         go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
         if facts.member is not None and await self.admin.is_reinstalled(facts.member, baseline):
@@ -162,17 +170,22 @@ class RebuildStarter:
             )
 
     async def check_node(self, host_id: HostId, options: NodeOptions) -> tuple[PreflightReport, Facts]:
+        """Run the preflight checks for one node of a rollout, with the rollout's options."""
         return await self.check(host_id, _node_request(options))
 
     async def start_node(self, host_id: HostId, by: str, options: Rollout) -> Operation:
-        [turn] = [one for one in options.turns if one.host_id == host_id]
-        return await self.start(host_id, _node_request(options), by, turn)
+        """Start the rebuild of one node of a rollout, with the rollout's options."""
+        [entry] = [node for node in options.turns if node.host_id == host_id]
+        return await self.start(host_id, _node_request(options), by, entry)
 
 
-def _require_archive(facts: Facts, turn: RolloutNode) -> None:
-    """The archives of the members before it may have filled provd's disk."""
-    announced, now, is_gone = turn.unarchived, facts.restoration.unarchived, not facts.is_online
-    if announced is None or (turn.is_archived and is_gone):
+def _require_archive(facts: Facts, entry: RolloutNode) -> None:
+    """Raise `Conflict` if provd can no longer archive all files of the node that the rollout has promised.
+
+    The archives of the nodes before it may have filled provd's disk.
+    """
+    announced, now, is_gone = entry.unarchived, facts.restoration.unarchived, not facts.is_online
+    if announced is None or (entry.is_archived and is_gone):
         return
     if facts.restoration.present is None:
         raise Conflict(
@@ -188,6 +201,7 @@ def _require_archive(facts: Facts, turn: RolloutNode) -> None:
 
 
 def _node_request(options: NodeOptions) -> RebuildRequest:
+    """Return the rebuild request for a node of a rollout, which always moves its guests away first."""
     return RebuildRequest(
         drain=True,
         restart_guests=options.restart_guests,
@@ -197,6 +211,7 @@ def _node_request(options: NodeOptions) -> RebuildRequest:
 
 
 def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> RebuildOptions:
+    """Build the options of a rebuild operation from its request and the result of its preflight."""
     machine = facts.machine
     return RebuildOptions(
         member=facts.member,
@@ -221,12 +236,13 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
 
 
 def check_selection(host_ids: Sequence[HostId]) -> None:
-    """Check a request to rebuild several hosts. Raises `Invalid`."""
+    """Raise `Invalid` unless a request to rebuild several hosts names at least one, and each only once."""
     if not host_ids or len(set(host_ids)) < len(host_ids):
         raise Invalid("select at least one host, and each only once", "hosts")
 
 
 def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
+    """Return what the rebuild must ensure before the node leaves, and what the operator has overridden."""
     ceph, backups = runs_ceph(facts), BackupPlan.of(facts.stop_request, facts)
     return Safeguards(
         ceph=ceph,
@@ -241,12 +257,12 @@ def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
     )
 
 
-def _is_unseen(request: RebuildRequest, report: PreflightReport) -> bool:
-    """Whether a check or a guest blocks that the dry run of the operator has not shown."""
+def _has_unseen_blocker(request: RebuildRequest, report: PreflightReport) -> bool:
+    """Whether a check or a guest blocks that the operator's dry run has not shown."""
     has_check = bool(request.force_only) and any(
-        one.name not in request.force_only for one in report.blockers
+        check.name not in request.force_only for check in report.blockers
     )
     has_guest = request.give_up is not None and any(
-        one.vmid not in request.give_up for one in report.given_up
+        guest.vmid not in request.give_up for guest in report.given_up
     )
     return has_check or has_guest

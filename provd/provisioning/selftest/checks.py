@@ -70,12 +70,18 @@ class SelftestRequest:
 
 @frozen(kw_only=True)
 class CheckedSelftest:
+    """The result of the checks before a test installation."""
+
     checks: Sequence[Check]
     order: SelftestOrder | None = None
-    """None: a check blocks."""
+    """What the test would do. None if a check blocks."""
 
     @property
     def summary(self) -> str:
+        """Return the sentences that say which virtual machine the test creates and installs.
+
+        Empty if it is blocked.
+        """
         if self.order is None:
             return ""
         test = self.order.test
@@ -95,20 +101,25 @@ class SelftestChecks:
     installer_access: InstallerAccess
 
     async def check(self, request: SelftestRequest) -> CheckedSelftest:
-        """Raises `Invalid` and `NotFound` for a wrong request."""
+        """Check whether a test installation can start, and plan its image, virtual machine and placement.
+
+        It changes nothing. Raises `Invalid` and `NotFound` for a wrong request.
+        """
         _validate(request, self.config)
         read = self.machines.fleet.store.read
         if isinstance(nodes := await self._nodes(), Check):
             return CheckedSelftest(checks=[nodes])
         host = read(lambda db: _model_host(db, request.like, nodes))
-        chosen = [one for one in nodes if request.node is None or one.name.lower() == request.node.lower()]
+        chosen = [node for node in nodes if request.node is None or node.name.lower() == request.node.lower()]
         if not chosen:
-            raise Invalid(f"the cluster has only {listed([one.name for one in nodes], 30)}", "node")
-        itself = [one for one in nodes if one.name.lower() == host.hostname]
-        candidates = await self._read({one.name: one for one in (*chosen, *itself)})
-        plan, model, alike = await self._model(host, next((candidates[one.name] for one in itself), None))
+            raise Invalid(f"the cluster has only {listed([node.name for node in nodes], 30)}", "node")
+        itself = [node for node in nodes if node.name.lower() == host.hostname]
+        candidates = await self._read_candidates({node.name: node for node in (*chosen, *itself)})
+        plan, model, layout_check = await self._model(
+            host, next((candidates[node.name] for node in itself), None)
+        )
         if plan is None or model is None:
-            return CheckedSelftest(checks=[alike])
+            return CheckedSelftest(checks=[layout_check])
         image = read(lambda db: _image(db, request.image, plan, self.config))
         memory_mib = memory.memory_needed(installer_of(image)) if image else memory.NEEDED_MIB[0][1]
         needs = Needs(
@@ -119,12 +130,12 @@ class SelftestChecks:
             bridge=request.bridge,
             vlan=request.vlan,
         )
-        placement = best_placement([candidates[one.name] for one in chosen], needs)
+        placement = best_placement([candidates[node.name] for node in chosen], needs)
         checks = [
             *read(_other_tests),
-            *await self._misplaced_guests(),
-            alike,
-            *self._installer(image, plan),
+            *await self._check_unknown_machines(),
+            layout_check,
+            *self._check_installer(image, plan),
             *placement.checks,
         ]
         if placement.place is None or any(check.blocks for check in checks):
@@ -141,6 +152,9 @@ class SelftestChecks:
         return CheckedSelftest(checks=checks, order=_order(test, plan))
 
     async def _nodes(self) -> Sequence[Node] | Check:
+        """Return the cluster's nodes by name, or a blocking check without a cluster, SSH key, answer or
+        quorum.
+        """
         admin = self.machines.admin
         if not admin.has_cluster:
             advice = "Connect your cluster with `provd cluster connect ADDRESS`, or install its first node."
@@ -155,18 +169,22 @@ class SelftestChecks:
                 problem = str(exc)
             else:
                 no_quorum = impossible("cluster", "The cluster has no quorum, so it cannot create a guest.")
-                return sorted(cluster.nodes, key=lambda one: one.name) if cluster.quorate else no_quorum
+                return sorted(cluster.nodes, key=lambda node: node.name) if cluster.quorate else no_quorum
         return unknown("cluster", "provd could not read the cluster.", problem, "See `provd cluster check`.")
 
-    async def _misplaced_guests(self) -> list[Check]:
-        """The machines of tests that this database does not know, for example after a restore."""
+    async def _check_unknown_machines(self) -> list[Check]:
+        """Return a warning about guests that look like test machines, but that this database does not know.
+
+        That can happen after a restore.
+        """
         known = {
-            one.test.vm.vmid for one in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
+            record.test.vm.vmid
+            for record in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
         }
         with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
             guests = await self.machines.admin.guests(None, avoid="")
             if misplaced := [
-                one.label for one in guests if one.name.startswith(NAME) and one.vmid not in known
+                guest.label for guest in guests if guest.name.startswith(NAME) and guest.vmid not in known
             ]:
                 message = (
                     f"These guests look like machines of tests that provd does not know: {listed(misplaced)}."
@@ -174,12 +192,14 @@ class SelftestChecks:
                 return [warning("old machines", message, advice="Destroy them in Proxmox VE.")]
         return []
 
-    async def _read(self, nodes: dict[str, Node]) -> dict[str, Candidate]:
+    async def _read_candidates(self, nodes: dict[str, Node]) -> dict[str, Candidate]:
+        """Ask the nodes in parallel what they offer a virtual machine, and return a candidate for each."""
         machines = self.machines
         online = [name for name, node in nodes.items() if node.online]
         offers: dict[str, Offer | str] = dict.fromkeys(nodes, f"no response within {ASK_SECONDS:.0f} s")
 
         async def ask(name: str) -> None:
+            """Read what one node offers a virtual machine into `offers`, or the reason why that failed."""
             try:
                 offers[name] = parse_offer(await machines.run(name, offer_command(), ASK_SECONDS), name)
             except ClusterFailed as exc:
@@ -189,13 +209,16 @@ class SelftestChecks:
             for name in online:
                 nursery.start_soon(ask, name)
             capacities = await read_capacities(machines.admin.open_node, online, {})
-        free = {name: one if isinstance(one, str) else one.memory for name, one in capacities.items()}
-        addresses = {one.name: one.address for one in machines.connection.remembered()}
+        free = {
+            name: capacity if isinstance(capacity, str) else capacity.memory
+            for name, capacity in capacities.items()
+        }
+        addresses = {node.name: node.address for node in machines.connection.remembered()}
         return {
             name: Candidate(
                 name=name,
                 address=addresses.get(name, ""),
-                busy=machines.fleet.store.read(partial(_busy, node=node)),
+                busy=machines.fleet.store.read(partial(_why_busy, node=node)),
                 offer=offers[name],
                 memory=free.get(name, "it is offline"),
             )
@@ -205,7 +228,12 @@ class SelftestChecks:
     async def _model(
         self, host: Host, node: Candidate | None
     ) -> tuple[InstallPlan | None, Model | None, Check]:
-        """A running node is read as a rebuild would read it. For other hosts, what provd knows counts."""
+        """Return the host's install plan, the firmware and disk layout that the test imitates, and their
+        check.
+
+        A running node is read as a rebuild would read it. For other hosts, what provd knows counts. Plan and
+        model are None if the host cannot be installed as configured.
+        """
         name, firmware = host.hostname, None
         if node is not None and isinstance(node.offer, Offer):
             machine = await self.machines.admin.machine_of(node.name)
@@ -235,7 +263,8 @@ class SelftestChecks:
         message += f". provd could not read all that from {name}, so it used settings and earlier reports."
         return plan, model, warning("layout", message, advice="Check that it is what you want to test.")
 
-    def _installer(self, image: Image | None, plan: InstallPlan) -> list[Check]:
+    def _check_installer(self, image: Image | None, plan: InstallPlan) -> list[Check]:
+        """Return the checks that object to the test's image or to provd's PXE boot. Empty if all is well."""
         config, checks = self.config, []
         if image is None and not config.proxmox.installer_url:
             advice = "Get one: `provd image download`."
@@ -251,6 +280,7 @@ class SelftestChecks:
 
 
 def _validate(request: SelftestRequest, config: Config) -> None:
+    """Raise `Invalid` if the request has a wrong keep time or VLAN, or an image that cannot be chosen."""
     if not 0 <= request.keep_minutes <= LONGEST_KEEP_MINUTES:
         raise Invalid(f"a machine can be kept for 0 to {LONGEST_KEEP_MINUTES} minutes", "keep_minutes")
     if request.vlan is not None and not 1 <= request.vlan <= 4094:
@@ -262,15 +292,24 @@ def _validate(request: SelftestRequest, config: Config) -> None:
 
 
 def _model_host(db: Db, name: str | None, nodes: Sequence[Node]) -> Host:
+    """Return the host that the test imitates: the named one, or else the first node, preferably one online.
+
+    Raises `Conflict` if no node is registered as a host.
+    """
     if name is not None:
         return hosts.named(db, name)
-    names = [one.name.lower() for one in sorted(nodes, key=lambda one: not one.online)]
-    if not (found := [one for one in hosts.everyone(db) if one.hostname in names]):
+    names = [node.name.lower() for node in sorted(nodes, key=lambda node: not node.online)]
+    if not (registered := [host for host in hosts.everyone(db) if host.hostname in names]):
         raise Conflict("no node of the cluster is a host yet. Run `provd cluster import`")
-    return min(found, key=lambda one: names.index(one.hostname))
+    return min(registered, key=lambda host: names.index(host.hostname))
 
 
 def _image(db: Db, name: str | None, plan: InstallPlan, config: Config) -> Image | None:
+    """Return the image to test: the named one, or else the product's default.
+
+    None if there is no default, or the installer is external. Raises `Invalid` if the named image is of
+    another product.
+    """
     if name is None:
         return None if config.proxmox.installer_url else images.default(db, plan.product)
     if (image := images.named(db, name)).product != plan.product:
@@ -279,6 +318,7 @@ def _image(db: Db, name: str | None, plan: InstallPlan, config: Config) -> Image
 
 
 def _last_firmware(db: Db, host: Host) -> Firmware:
+    """Return the host's firmware mode from its stored layout or last hardware report. The default is UEFI."""
     reported = hardware.get(db, host.id)
     bios = host.layout.bios if host.layout is not None else None
     if bios or (bios is None and reported is not None and reported.hardware.bios):
@@ -286,27 +326,32 @@ def _last_firmware(db: Db, host: Host) -> Firmware:
     return Firmware.SECURE_BOOT if reported is not None and reported.hardware.secure_boot else Firmware.UEFI
 
 
-def _busy(db: Db, node: Node) -> str:
+def _why_busy(db: Db, node: Node) -> str:
+    """Return why the node takes no test machine now (offline, busy, in maintenance), or an empty text."""
     if not node.online:
         return "is offline"
-    for one in operations.active(db):
-        if one.hostname == node.name.lower():
-            return f"is busy with operation {one.id}"
+    for operation in operations.active(db):
+        if operation.hostname == node.name.lower():
+            return f"is busy with operation {operation.id}"
     away = Away.read(db)
     return "" if without([node.name], away.in_maintenance | away.closed) else "is in maintenance"
 
 
 def _other_tests(db: Db) -> list[Check]:
-    for one in operations.active(db):
-        if one.kind is Kind.SELFTEST:
-            message = f"Another test installation runs: operation {one.id}."
+    """Return a blocking check if another test runs, or a warning if machines of earlier tests remain."""
+    for operation in operations.active(db):
+        if operation.kind is Kind.SELFTEST:
+            message = f"Another test installation runs: operation {operation.id}."
             return [impossible("other test", message, advice="Wait for it, or cancel it.")]
-    left = [describe_machine(one) for one in selftests.left_over(db)]
-    return [warning("other test", " ".join(left))] if left else []
+    remaining = [describe_machine(record) for record in selftests.left_over(db)]
+    return [warning("other test", " ".join(remaining))] if remaining else []
 
 
 def _order(test: Selftest, plan: InstallPlan) -> SelftestOrder:
-    """Address, network card and sizes belong to the real machine, so they are left out."""
+    """Build the order for a test: the host options and layout of its virtual machine, copied from `plan`.
+
+    Address, NIC and sizes belong to the real machine, so they are left out.
+    """
     disks, given = test.vm.system_disks(test.model.disks), plan.disk_options
     return SelftestOrder(
         test=test,

@@ -11,44 +11,54 @@ _SCRIPT = files(__package__).joinpath("machine.sh").read_text()
 
 
 def create_command(test: Selftest) -> str:
+    """Return the shell command that creates the test's virtual machine, with a data disk of known content."""
     return _command(
         "create", test, _data_line(test.vm), str(DATA_BYTES), *_disks(test), "--", *_options(test)
     )
 
 
 def start_command(test: Selftest) -> str:
+    """Return the shell command that starts the test's virtual machine."""
     return _command("start", test)
 
 
 def watch_command(test: Selftest) -> str:
-    """It prints the `state`, unless the machine has moved."""
+    """Return the shell command that prints the `state` of the test machine, unless that has moved."""
     return _command("watch", test)
 
 
 def destroy_command(test: Selftest) -> str:
-    """It prints `unmarked` or `moved NODE` if it leaves the machine."""
+    """Return the shell command that destroys the test's virtual machine.
+
+    It prints `unmarked` or `moved NODE` if it leaves the machine alone.
+    """
     return _command("destroy", test)
 
 
 def data_digest(vm: Vm) -> str:
-    """Of the data disk, as it was created."""
+    """Return the SHA-256 digest that the machine's data disk had when it was created."""
     line = f"{_data_line(vm)}\n".encode()
     return sha256((line * (DATA_BYTES // len(line) + 1))[:DATA_BYTES]).hexdigest()
 
 
 def _command(action: str, test: Selftest, *arguments: str) -> str:
+    """Return the shell command that runs an `action` of `machine.sh` on the test's virtual machine."""
     vm = test.vm
     return shell(_SCRIPT, action, str(vm.vmid), vm.mark, vm.serial, test.place.storage, *arguments)
 
 
 def _data_line(vm: Vm) -> str:
+    """Return the line of text with which the machine's data disk is filled."""
     return f"The installer must not change this disk of {vm.name}."
 
 
 def _options(test: Selftest) -> list[str]:
+    """Return the `qm` arguments for all of the test machine but its disks: firmware, CPU, memory, NIC,
+    identity.
+    """
     vm, place = test.vm, test.place
     tag = "" if place.vlan is None else f",tag={place.vlan}"
-    return _words(
+    return _as_arguments(
         {
             "name": vm.name,
             "description": "A test installation of provd, which destroys this machine afterwards. "
@@ -69,14 +79,17 @@ def _options(test: Selftest) -> list[str]:
 
 
 def _disks(test: Selftest) -> list[str]:
-    """They are SATA disks, because udev and the live system read different serial numbers from SCSI disks."""
+    """Return the `qm` arguments for the test machine's boot order and its system, EFI and data disks.
+
+    They are SATA disks, because udev and the live system read different serial numbers from SCSI disks.
+    """
     model, storage = test.model, test.place.storage
     system = {
         f"sata{number}": f"{storage}:{DISK_GIB},serial={serial},backup=0"
         for number, serial in enumerate(test.vm.system_disks(model.disks), start=1)
     }
     variables = {"efidisk0": f"{storage}:1,efitype=4m,pre-enrolled-keys={model.secure_boot:d}"}
-    return _words(
+    return _as_arguments(
         {
             "boot": f"order={';'.join(['net0', *system])}",
             **(variables if model.uefi else {}),
@@ -87,5 +100,6 @@ def _disks(test: Selftest) -> list[str]:
     )
 
 
-def _words(options: dict[str, str]) -> list[str]:
+def _as_arguments(options: dict[str, str]) -> list[str]:
+    """Turn options into the command-line arguments `--name value`."""
     return [word for name, value in options.items() for word in (f"--{name}", value)]

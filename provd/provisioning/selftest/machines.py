@@ -22,7 +22,7 @@ from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 
 CREATE_SECONDS = 600.0
-"""Some storages write zeros to each new disk."""
+"""Time limit for creating a machine. Some storages write zeros to each new disk."""
 DESTROY_SECONDS = 130.0
 RETRY_SECONDS = 60.0
 WATCH_SECONDS = 20.0
@@ -36,11 +36,13 @@ ENDED = {
     "io-error": "cannot write to its disks. Its storage may be full",
     "internal-error": "has crashed",
 }
-"""By the state of a machine that does not go on."""
+"""What has happened to a machine, by each state in which it does not continue."""
 
 
 @frozen(eq=False)
 class SelftestMachines:
+    """Runs commands for the virtual machines of tests on their nodes, watches them, and destroys them."""
+
     fleet: Fleet
     admin: ClusterAdmin
     connection: ClusterConnection
@@ -49,14 +51,20 @@ class SelftestMachines:
     async def run(
         self, node: str, command: str, seconds: float = CREATE_SECONDS
     ) -> Mapping[str, Sequence[str]]:
-        """Raises `ClusterFailed`."""
+        """Run a command on a node over SSH, and return its output lines grouped by their first word.
+
+        Raises `ClusterFailed`.
+        """
         try:
             return named_facts(await self.admin.ask(node, command, seconds=seconds))
         except HostKeyMismatch as exc:
             raise ClusterFailed(str(exc)) from exc
 
     async def watch(self, record: SelftestRecord) -> NoReturn:
-        """Raises `CannotInstall` when the machine has ended. If its node is silent, a deadline applies."""
+        """Poll the test's virtual machine, and raise `CannotInstall` once it has stopped, crashed or is gone.
+
+        It records that end. If its node does not answer, it keeps polling, and the step's deadline applies.
+        """
         while True:
             await trio.sleep(WATCH_SECONDS)
             if how := ENDED.get(await self.state(record)):
@@ -64,7 +72,10 @@ class SelftestMachines:
                 raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
 
     async def state(self, record: SelftestRecord) -> str:
-        """As `qm status` has it, or `DESTROYED`. Empty: it is unknown."""
+        """Return the state of the test's virtual machine as in `qm status`, or `DESTROYED`.
+
+        Empty if unknown.
+        """
         with suppress(ClusterFailed):
             return "".join(
                 (await self.run(record.test.place.node, watch_command(record.test), ASK_SECONDS))["state"]
@@ -72,7 +83,10 @@ class SelftestMachines:
         return ""
 
     async def destroy(self, operation_id: OperationId) -> SelftestRecord:
-        """The record says whether that worked. `serve` tries again after the operation."""
+        """Try to destroy the test's virtual machine, and return its record, which says whether that worked.
+
+        `serve` tries again after the operation.
+        """
         async with self._destroying:
             record = self.fleet.store.read(lambda db: selftests.get(db, operation_id))
             if record.is_gone:
@@ -81,10 +95,13 @@ class SelftestMachines:
                 is_gone, note = True, await self._destroy(record)
             except ClusterFailed as exc:
                 is_gone, note = False, str(exc).rstrip(".")
-            return await self.fleet.change(partial(_save_fate, record, is_gone, note))
+            return await self.fleet.change(partial(_save_cleanup_result, record, is_gone, note))
 
     async def destroy_now(self, operation_id: OperationId) -> SelftestRecord:
-        """For an operator. Raises `Conflict` while the test runs, and `ClusterFailed`."""
+        """Destroy the machine of a finished test at an operator's request, and return its record.
+
+        Raises `Conflict` while the test runs, and `ClusterFailed` if the machine remains.
+        """
         self.fleet.store.read(lambda db: selftests.get(db, operation_id))
         if self.fleet.store.read(lambda db: operations.get(db, operation_id)).active:
             raise Conflict(f"the test still runs. To end it: provd operation cancel {operation_id}")
@@ -96,39 +113,48 @@ class SelftestMachines:
         """Destroy kept machines when their time is over, and retry failures, until cancelled."""
         while True:
             changed = self.fleet.change_signal.next()
-            if not (left := self.fleet.store.read_cached(selftests.left_over)):
+            if not (remaining := self.fleet.store.read_cached(selftests.left_over)):
                 await changed.wait()
                 continue
-            for record in left:
+            for record in remaining:
                 if record.keep_until is None or record.keep_until <= now():
                     await self.destroy(record.operation_id)
-            waits = ((one.keep_until - now()).total_seconds() for one in left if one.keep_until is not None)
+            waits = (
+                (record.keep_until - now()).total_seconds()
+                for record in remaining
+                if record.keep_until is not None
+            )
             await trio.sleep(min([RETRY_SECONDS, *(max(seconds, 0) for seconds in waits)]))
 
     async def _destroy(self, record: SelftestRecord) -> str:
-        """Returns why the machine is not provd's any more; empty if it is destroyed."""
-        test = record.test
-        if not (members := [one.name for one in self.connection.remembered()]):
-            raise ClusterFailed("provd knows no node of the cluster")
-        node = test.place.node if test.place.node in members else members[0]
-        found = await self.run(node, destroy_command(test), DESTROY_SECONDS)
-        if moved := "".join(found["moved"]):
-            if moved not in members:
-                return f"it is on {moved}, which is not a node of the cluster"
-            test = await self._follow(record, moved)
-            found = await self.run(moved, destroy_command(test), DESTROY_SECONDS)
-            if found["moved"]:
-                raise ClusterFailed("it migrates to another node")
-        return "it lacks the mark of this test" if found["unmarked"] else ""
+        """Destroy the test's virtual machine, also after it has migrated to another node.
 
-    async def _follow(self, record: SelftestRecord, node: str) -> Selftest:
+        Returns an empty text if it is destroyed, or else why the machine is not provd's any more. Raises
+        `ClusterFailed`.
+        """
+        test = record.test
+        if not (nodes := [known.name for known in self.connection.remembered()]):
+            raise ClusterFailed("provd knows no node of the cluster")
+        node = test.place.node if test.place.node in nodes else nodes[0]
+        output = await self.run(node, destroy_command(test), DESTROY_SECONDS)
+        if moved := "".join(output["moved"]):
+            if moved not in nodes:
+                return f"it is on {moved}, which is not a node of the cluster"
+            test = await self._record_move(record, moved)
+            output = await self.run(moved, destroy_command(test), DESTROY_SECONDS)
+            if output["moved"]:
+                raise ClusterFailed("it migrates to another node")
+        return "it lacks the mark of this test" if output["unmarked"] else ""
+
+    async def _record_move(self, record: SelftestRecord, node: str) -> Selftest:
+        """Record that the test's machine has moved to `node`, and return the updated test."""
         test = evolve(record.test, place=evolve(record.test.place, node=node))
         await self.fleet.store.write(lambda db: selftests.put(db, record.operation_id, test))
         return test
 
 
 def describe_machine(record: SelftestRecord) -> str:
-    """What has become of the machine, in one or two sentences."""
+    """Say in one or two sentences whether the test's machine is in use, kept, destroyed or left behind."""
     if record.is_gone:
         if record.note:
             return f"provd has left the {record.machine} alone: {record.note}."
@@ -143,7 +169,8 @@ def describe_machine(record: SelftestRecord) -> str:
     return f"The test uses the {record.machine}."
 
 
-def _save_fate(before: SelftestRecord, is_gone: bool, note: str, change: Change) -> SelftestRecord:
+def _save_cleanup_result(before: SelftestRecord, is_gone: bool, note: str, change: Change) -> SelftestRecord:
+    """Save the result of an attempt to destroy a test machine, log it if it is new, and return the record."""
     selftests.set_cleanup_result(change.db, before.operation_id, is_gone=is_gone, note=note)
     after = selftests.get(change.db, before.operation_id)
     if is_gone or note != before.note:

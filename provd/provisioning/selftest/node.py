@@ -36,48 +36,61 @@ class StorageSpace:
 
 @frozen(kw_only=True)
 class Offer:
+    """What a node has for a virtual machine, and the firmware mode in which it has booted."""
+
     firmware: Firmware | None
-    """None: the node cannot tell."""
+    """The node's firmware mode. None if it cannot tell."""
     processor: str
     has_kvm: bool
     bridges: Mapping[str, bool]
-    """Whether each can give a port its own VLAN."""
+    """The node's bridges, and whether each can give a port its own VLAN."""
     vlans: Mapping[str, tuple[str, int]]
     """The parent and the ID of each VLAN interface."""
     addresses: Sequence[tuple[str, IPv4Interface]]
     storages: Sequence[StorageSpace]
-    """Those that are active, and take the disks of virtual machines."""
+    """The storages that are active, and take the disks of virtual machines."""
 
 
 def offer_command() -> str:
+    """Return the shell command that prints a node's firmware mode, processor, KVM, network and storages."""
     return shell(FIRMWARE + _NODE)
 
 
-def parse_firmware(found: Mapping[str, Sequence[str]]) -> Firmware | None:
-    return next((one for one in Firmware if one in found["firmware"]), None)
+def parse_firmware(output: Mapping[str, Sequence[str]]) -> Firmware | None:
+    """Return the firmware mode in a script's output, or None if it names none."""
+    return next((mode for mode in Firmware if mode in output["firmware"]), None)
 
 
-def parse_offer(found: Mapping[str, Sequence[str]], node: str) -> Offer:
-    """Raises `ClusterFailed`."""
-    vlans = (words for line in found["vlan"] if len(words := line.split()) == 3)
+def parse_offer(output: Mapping[str, Sequence[str]], node: str) -> Offer:
+    """Parse the output of `offer_command` into what the node has for a virtual machine.
+
+    Raises `ClusterFailed` if its list of storages is malformed.
+    """
+    vlans = (words for line in output["vlan"] if len(words := line.split()) == 3)
     return Offer(
-        firmware=parse_firmware(found),
-        processor=one_line("".join(found["processor"])),
-        has_kvm=bool(found["kvm"]),
-        bridges={line.partition(" ")[0]: line.endswith(" vlans") for line in found["bridge"]},
+        firmware=parse_firmware(output),
+        processor=one_line("".join(output["processor"])),
+        has_kvm=bool(output["kvm"]),
+        bridges={line.partition(" ")[0]: line.endswith(" vlans") for line in output["bridge"]},
         vlans={name: (parent, int(number)) for name, number, parent in vlans},
-        addresses=tuple(_addresses(found["address"])),
-        storages=_storages("".join(found["storages"]), node),
+        addresses=tuple(_addresses(output["address"])),
+        storages=_storages("".join(output["storages"]), node),
     )
 
 
 def _addresses(lines: Sequence[str]) -> Iterator[tuple[str, IPv4Interface]]:
+    """Yield the interface name and IPv4 address of each line `NAME ADDRESS`, and skip invalid ones."""
     for name, _, address in (line.partition(" ") for line in lines):
         with suppress(ValueError):
             yield name, IPv4Interface(address)
 
 
 def _storages(text: str, node: str) -> list[StorageSpace]:
+    """Parse a JSON list of cluster resources into the node's available storages for VM disks, with free
+    space.
+
+    Raises `ClusterFailed` if it is malformed.
+    """
     try:
         return [
             StorageSpace(

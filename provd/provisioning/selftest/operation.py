@@ -40,14 +40,18 @@ CAUSES: Mapping[str, str] = {
     "reach provd",
     set_up.LOG_IN.name: "a firewall blocks SSH from provd to the machine",
 }
-"""The usual ones, by the step that has failed."""
+"""The usual causes of a failure, by the step that has failed."""
 
 
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: SelftestOptions
 ) -> None:
+    """Record the start of a test: its image, layout, machine identity, disks and temporary SSH key.
+
+    Raises `Conflict` if another test has just started.
+    """
     db, test = change.db, options.order.test
-    if any(one.kind is operation.kind and one != operation for one in operations.active(db)):
+    if any(other.kind is operation.kind and other != operation for other in operations.active(db)):
         raise Conflict("another test installation has just started")
     image = images.get(db, test.image_id) if test.image_id is not None else None
     if image is not None:
@@ -65,7 +69,10 @@ def _start(
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
-    """The advice of the shared steps is about real hosts, so it is replaced."""
+    """Extend the reason why a test has ended with the failed step, its usual causes and the machine's state.
+
+    The advice of the shared steps is about real hosts, so it is replaced.
+    """
     record, operation = selftest.record_of(context), context.operation
     rows = context.store.read(lambda db: steps.of(db, operation.id))
     failed = next((row for row in rows if row.outcome is Outcome.FAILED), None)
@@ -83,7 +90,8 @@ def _explain(context: Context, reason: Reason) -> Reason:
     )
 
 
-def _forget(services: Services, change: Change, host: Host, operation: Operation) -> None:
+def _remove_test_host(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Remove the temporary host of the test machine from the database."""
     hosts.remove(change.db, host.id)
 
 
@@ -101,7 +109,7 @@ SELFTEST = Definition(
     on_start=_start,
     on_run=REBUILD.on_run,
     on_resume=REBUILD.on_resume,
-    on_success=_forget,
-    on_failure=_forget,
+    on_success=_remove_test_host,
+    on_failure=_remove_test_host,
     explain=_explain,
 )

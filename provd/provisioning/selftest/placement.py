@@ -19,60 +19,72 @@ NAME_BRIDGE = "Name the bridge, and the VLAN if there is one (`--bridge`, `--vla
 
 @frozen(kw_only=True)
 class Needs:
+    """What the virtual machine of a test needs from its node."""
+
     memory: int
     disks: int
-    """Both in bytes."""
+    """The size of all disks. This and `memory` are in bytes."""
     subnet: IPv4Network | None
-    """Where provd answers machines. None: it does not, so the network of the node's own address is taken."""
+    """The network in which provd answers PXE boots.
+
+    If None, the network of the node's own address is taken.
+    """
     storage: str | None = None
     bridge: str | None = None
     vlan: int | None = None
-    """These three are the operator's choices."""
+    """This, `storage` and `bridge` are the operator's choices."""
 
 
 @frozen(kw_only=True)
 class Candidate:
+    """A node that might run the virtual machine of a test."""
+
     name: str
     address: str
     busy: str = ""
     """Why it takes no guest now. It completes a sentence that begins with its name."""
     offer: Offer | str
     memory: int | str
-    """Free bytes. In both, a text says why the node did not tell."""
+    """Its free memory in bytes. Here and in `offer`, a text says why the node did not tell."""
 
 
 @frozen
 class Placement:
+    """The checks of one node for a test machine, and the storage and bridge that it would use."""
+
     node: str
     checks: Sequence[Check]
     place: Place | None = None
-    """None: a check blocks."""
+    """Where the machine would run. None if a check blocks."""
 
 
 def best_placement(candidates: Sequence[Candidate], needs: Needs) -> Placement:
-    """Among those with the fewest objections, the one with the most free memory."""
+    """Place the test machine on the node with the fewest blocking checks, and then the most free memory."""
 
-    def rank(one: Candidate) -> tuple[bool, int, int]:
-        checks = place_on(one, needs).checks
-        memory = one.memory if isinstance(one.memory, int) else 0
+    def rank(node: Candidate) -> tuple[bool, int, int]:
+        """Return a node's sort key: usable ones first, then fewer blocking checks, then more free memory."""
+        checks = place_on(node, needs).checks
+        memory = node.memory if isinstance(node.memory, int) else 0
         return checks[0].blocks, sum(check.blocks for check in checks), -memory
 
     return place_on(min(candidates, key=rank), needs)
 
 
 def place_on(node: Candidate, needs: Needs) -> Placement:
-    offer, usable = node.offer, _node(node)
+    """Check whether the node can run the test machine, and choose its storage and bridge there."""
+    offer, usable = node.offer, _check_node(node)
     if usable.blocks or isinstance(offer, str):
         return Placement(node.name, [usable])
-    storage, room = _storage(node.name, offer, needs)
-    port, network = _bridge(node, offer, needs)
-    checks = [usable, _memory(node, needs), room, network]
+    storage, room = _choose_storage(node.name, offer, needs)
+    port, network = _choose_bridge(node, offer, needs)
+    checks = [usable, _check_memory(node, needs), room, network]
     if any(check.blocks for check in checks):
         return Placement(node.name, checks)
     return Placement(node.name, checks, Place(node=node.name, storage=storage, bridge=port[0], vlan=port[1]))
 
 
-def _node(node: Candidate) -> Check:
+def _check_node(node: Candidate) -> Check:
+    """Check that the node is available, was read, and can run x86-64 virtual machines with KVM."""
     name, offer = node.name, node.offer
     if node.busy:
         return impossible("node", f"{name} {node.busy}.", advice=OTHER_NODE)
@@ -86,7 +98,8 @@ def _node(node: Candidate) -> Check:
     return ok("node", f"{name} can run virtual machines.")
 
 
-def _memory(node: Candidate, needs: Needs) -> Check:
+def _check_memory(node: Candidate, needs: Needs) -> Check:
+    """Check that the node has enough free memory for the test machine."""
     if isinstance(node.memory, str):
         return unknown("memory", f"provd could not read the free memory of {node.name}.", node.memory)
     message = f"The machine needs {size(needs.memory)} of memory. {node.name} has {size(node.memory)} free."
@@ -95,16 +108,23 @@ def _memory(node: Candidate, needs: Needs) -> Check:
     return ok("memory", message)
 
 
-def _storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
+def _choose_storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
+    """Choose the storage for the test machine's disks, and return its name and the check of its free space.
+
+    The name is empty if none fits.
+    """
     wanted = needs.disks + STORAGE_RESERVE
-    found = [one for one in offer.storages if needs.storage in (None, one.name)]
-    known = ", ".join(f"{one.name}: {size(one.free)} free" for one in offer.storages)
-    if not found:
-        advice = f"It has {listed([one.name for one in offer.storages])}." if known else OTHER_NODE
+    allowed = [storage for storage in offer.storages if needs.storage in (None, storage.name)]
+    known = ", ".join(f"{storage.name}: {size(storage.free)} free" for storage in offer.storages)
+    if not allowed:
+        advice = f"It has {listed([storage.name for storage in offer.storages])}." if known else OTHER_NODE
         which = "storage" if needs.storage is None else f"storage {needs.storage}"
         return "", impossible("storage", f"{node} has no active {which} for disk images.", known, advice)
     # A local storage is preferred, because filling it would harm fewer guests.
-    best = min(found, key=lambda one: (one.free < wanted, one.free >= wanted and one.shared, -one.free))
+    best = min(
+        allowed,
+        key=lambda storage: (storage.free < wanted, storage.free >= wanted and storage.shared, -storage.free),
+    )
     message = f"The disks need up to {size(needs.disks)}. {best.name} has {size(best.free)} free."
     if best.free < wanted:
         advice = f"Make room, so that {size(STORAGE_RESERVE)} stay free. {OTHER_NODE}"
@@ -112,29 +132,33 @@ def _storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
     return best.name, ok("storage", message, known)
 
 
-def _bridge(node: Candidate, offer: Offer, needs: Needs) -> tuple[tuple[str, int | None], Check]:
-    found = [
+def _choose_bridge(node: Candidate, offer: Offer, needs: Needs) -> tuple[tuple[str, int | None], Check]:
+    """Choose the bridge and VLAN for the test machine, and return them with their check.
+
+    It takes the operator's choice, or else the node's bridge in provd's network.
+    """
+    ports = [
         (name, None) if name in offer.bridges else offer.vlans.get(name, (name, None))
         for name, address in offer.addresses
         if (address.ip in needs.subnet if needs.subnet is not None else str(address.ip) == node.address)
     ]
-    found = [one for one in found if one[0] in offer.bridges]
+    ports = [pair for pair in ports if pair[0] in offer.bridges]
     where = (
         f"provd's network {needs.subnet}" if needs.subnet is not None else f"the network of {node.address}"
     )
     bridges = f"bridges: {listed(sorted(offer.bridges), 20) or 'none'}"
-    if needs.bridge is None and not found:
+    if needs.bridge is None and not ports:
         message = f"provd found no bridge of {node.name} in {where}."
         return ("", None), impossible("bridge", message, bridges, NAME_BRIDGE)
-    port = bridge, vlan = found[0] if needs.bridge is None else (needs.bridge, needs.vlan)
+    port = bridge, vlan = ports[0] if needs.bridge is None else (needs.bridge, needs.vlan)
     if bridge not in offer.bridges:
         return port, impossible("bridge", f"{node.name} has no bridge {bridge}.", bridges, NAME_BRIDGE)
-    # Proxmox VE would take the VLAN from the card into a new bridge, and the node would lose its address.
+    # Proxmox VE would take the VLAN from the NIC into a new bridge, and the node would lose its address.
     if vlan is not None and not offer.bridges[bridge] and f"{bridge}v{vlan}" not in offer.bridges:
         message = f"{bridge} is not VLAN aware, so a guest in VLAN {vlan} would change the node's network."
         return port, impossible("bridge", message, bridges, f"Make it VLAN aware. {OTHER_NODE}")
     name = bridge if vlan is None else f"VLAN {vlan} of {bridge}"
-    if port not in found:
+    if port not in ports:
         advice = "If it is not, the machine does not find provd."
         return port, warning("bridge", f"provd cannot tell whether {name} is in {where}.", bridges, advice)
     return port, ok("bridge", f"{name} is in {where}.", bridges)

@@ -18,7 +18,10 @@ class SelftestStarter:
     operations: Operations
 
     async def start(self, request: SelftestRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, and `Refused` for a wrong request."""
+        """Check the request, register a temporary host for the virtual machine, and start the test on it.
+
+        Raises `BlockedByChecks`, and `Refused` for a wrong request.
+        """
         checked = await self.checks.check(request)
         if (order := checked.order) is None:
             blockers = [check for check in checked.checks if check.blocks]
@@ -26,6 +29,7 @@ class SelftestStarter:
             raise BlockedByChecks(f"the test installation cannot start. {reasons}", blockers)
 
         def register(change: Change) -> Host:
+            """Register the test's virtual machine as a host."""
             vm = order.test.vm
             return hosts.register(change.db, vm.name, vm.mac, TEST_MACHINE, order.options, change.at)
 

@@ -1,4 +1,4 @@
-"""The steps that only a test installation has: those of its virtual machine, and the look at the result."""
+"""The steps that only a test installation has: those of its virtual machine, and the check of the result."""
 
 from collections.abc import Iterator
 from datetime import timedelta
@@ -31,22 +31,27 @@ from provd.store.database import Db
 from provd.store.host_changes import Change
 
 BOOT_SECONDS = 600.0
-"""Nobody has to switch the machine on, and its firmware starts at once."""
+"""Time limit for the PXE boot. Nobody has to switch the machine on, and its firmware starts at once."""
 REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 
 
 def record_of(context: Context) -> SelftestRecord:
+    """Return the stored record of the operation's test installation."""
     return context.store.read(lambda db: selftests.get(db, context.operation.id))
 
 
 async def _create(context: Context) -> str:
+    """Create the test's virtual machine on its node, and return its description."""
     record = record_of(context)
     await context.services[SelftestMachines].run(record.test.place.node, machine.create_command(record.test))
     return record.machine
 
 
 async def _keep_or_destroy(context: Context) -> None:
-    """A cancelled test keeps nothing, and neither does one whose machine has nothing to show."""
+    """Destroy the test's virtual machine, or keep it for the requested time after a failure.
+
+    A cancelled test keeps nothing, and neither does one whose machine has nothing to show.
+    """
     record, machines = record_of(context), context.services[SelftestMachines]
     has_screen = context.has_done(START_MACHINE.name) and record.proof is None
     keeps = record.test.keep_minutes and has_screen and context.ending is Outcome.FAILED
@@ -57,17 +62,23 @@ async def _keep_or_destroy(context: Context) -> None:
 
 
 def _keep(record: SelftestRecord, change: Change) -> None:
+    """Record until when the machine of a failed test is kept."""
     selftests.keep(change.db, record.operation_id, change.at + timedelta(minutes=record.test.keep_minutes))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence that says that a cancellation destroys the test's virtual machine."""
     yield f"provd destroys the {record_of(context).machine}."
 
 
 async def _start(context: Context) -> None:
-    """The offer comes first, because the firmware asks only once."""
+    """Offer the installer, and then start the test's virtual machine.
+
+    The offer comes first, because the firmware asks only once.
+    """
 
     def offer(change: Change) -> None:
+        """Offer the installer to the test's host, unless that has happened already."""
         if (host := hosts.get(change.db, context.host_id)).state is State.REGISTERED:
             offer_installer(context.services, change, host, context.operation)
 
@@ -77,22 +88,28 @@ async def _start(context: Context) -> None:
 
 
 async def _boot(context: Context) -> None:
+    """Wait until the test machine fetches its boot script. Raises `DeadlinePassed` after `BOOT_SECONDS`."""
     with trio.move_on_after(BOOT_SECONDS):
         return await context.services[HostDeadlines].wait_while(context.host_id, State.PXE_READY)
     raise DeadlinePassed(f"The machine did not fetch its boot script within {duration(BOOT_SECONDS)}.")
 
 
 async def _start_installer(context: Context) -> None:
-    """A real installation would wait for an operator after a question or a refusal. Here, both are faults."""
+    """Wait until the installer runs. Raises `CannotInstall` if the disks are unclear or the machine is
+    refused.
+
+    A real installation would wait for an operator after a question or a refusal. Here, both are faults.
+    """
 
     def obstacle(db: Db) -> str | None:
+        """Return why the installation cannot begin, an empty text once it has, or None to keep waiting."""
         if has_reached(hosts.get(db, context.host_id).state, State.INSTALLING):
             return ""
         selection = disk_selections.find(db, context.operation.id)
         if selection is not None and selection.question:
             return f"provd could not select the disks of the machine: {selection.question}."
         refusals = activity.milestones(db, context.operation.id, REFUSALS)
-        return next((f"provd sent no answer file: {one.message}." for one in refusals), None)
+        return next((f"provd sent no answer file: {row.message}." for row in refusals), None)
 
     with context.services[HostDeadlines].deadline(context.host_id, State.PXE_BOOTED):
         problem = await context.fleet.found(context.host_id, obstacle)
@@ -101,20 +118,26 @@ async def _start_installer(context: Context) -> None:
 
 
 async def _verify(context: Context) -> str:
+    """Verify the firmware mode, disk layout and untouched data disk of the new system, and record the result.
+
+    Raises `CannotInstall` if something is wrong or could not be read. A wrong result is recorded for the
+    image.
+    """
     test = record_of(context).test
     with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
         layout = parse_machine(await context.run(describe_command())).layout
-        found = verify.parse_installed(await context.run(verify.installed_command(test)), layout)
+        installed = verify.parse_installed(await context.run(verify.installed_command(test)), layout)
     digest = await trio.to_thread.run_sync(machine.data_digest, test.vm)
-    if faults := list(verify.faults(test, found, digest)):
+    if faults := list(verify.faults(test, installed, digest)):
         await context.fleet.change(
             lambda change: images.set_tested(change.db, context.operation.id, is_wrong=True)
         )
         raise CannotInstall(" ".join(faults), advice=["Do not rebuild a node with this image."])
-    if unread := list(verify.unread(found)):
+    if unread := list(verify.unread(installed)):
         raise CannotInstall(f"provd could not read from the new system: {', '.join(unread)}.")
 
     def passed(change: Change) -> None:
+        """Save and log what the test has proven, and mark its image as tested."""
         seen = {
             Event(row.event) for row in activity.milestones(change.db, context.operation.id, verify.EVENTS)
         }
@@ -129,15 +152,19 @@ async def _verify(context: Context) -> str:
 
 
 async def _destroy(context: Context) -> None:
-    """The test has passed, also if its machine has to wait, for example for the end of a backup."""
+    """Destroy the test's virtual machine. Raises `Incomplete` if it remains.
+
+    The test has passed, also if its machine has to wait, for example for the end of a backup.
+    """
     if (record := await context.services[SelftestMachines].destroy(context.operation.id)).note:
         raise Incomplete(describe_machine(record))
 
 
 def watched(step: Step) -> Step:
-    """The step fails at once if the machine ends."""
+    """Return the step so that it fails at once if the test's virtual machine stops or is destroyed."""
 
     async def do(context: Context) -> str | None:
+        """Run the step while a background task watches the test's virtual machine."""
         async with trio.open_nursery() as nursery:
             nursery.start_soon(context.services[SelftestMachines].watch, record_of(context))
             detail = await step.do(context)

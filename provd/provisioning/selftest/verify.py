@@ -16,12 +16,12 @@ from provd.system.ssh import Completed
 _SCRIPT = files(__package__).joinpath("installed.sh").read_text()
 
 EVENTS = (Event.BOOT_DISCOVER, Event.BOOT_SHIM, Event.BOOT_LOADER, Event.BOOT_IPXE, Event.HOST_INSPECTED)
-"""Those of the operation that prove a part which an installation can do without."""
+"""The events of the operation that prove a part which an installation can do without."""
 
 
 @frozen(kw_only=True)
 class Installed:
-    """What the new system says about itself. None: it did not tell."""
+    """What the new system reports about itself. A field is None if it did not tell."""
 
     firmware: Firmware | None
     data_digest: str | None
@@ -29,35 +29,40 @@ class Installed:
 
 
 def installed_command(test: Selftest) -> str:
+    """Return the shell command that prints the new system's firmware mode and the digest of its data disk."""
     return shell(FIRMWARE + _SCRIPT, test.vm.data_disk, str(DATA_BYTES))
 
 
 def parse_installed(done: Completed, layout: Layout | None) -> Installed:
-    """Raises `ClusterFailed`."""
-    found = named_facts(done)
+    """Parse the output of `installed_command`, and combine it with the `layout` of the new system.
+
+    Raises `ClusterFailed` if the command has failed.
+    """
+    output = named_facts(done)
     return Installed(
-        firmware=parse_firmware(found), data_digest=next(filter(None, found["data"]), None), layout=layout
+        firmware=parse_firmware(output), data_digest=next(filter(None, output["data"]), None), layout=layout
     )
 
 
-def unread(found: Installed) -> Iterator[str]:
-    """What provd could not compare."""
-    if found.data_digest is None:
+def unread(installed: Installed) -> Iterator[str]:
+    """Yield the name of each thing that provd could not read from the new system, and so cannot compare."""
+    if installed.data_digest is None:
         yield "the data disk"
-    if found.firmware is None:
+    if installed.firmware is None:
         yield "whether Secure Boot is on"
-    if found.layout is None or found.layout.is_raid_assumed:
+    if installed.layout is None or installed.layout.is_raid_assumed:
         yield "the layout of the system's disks"
 
 
-def faults(test: Selftest, found: Installed, data_digest: str) -> Iterator[str]:
-    """Sentences about what is wrong."""
-    model, layout = test.model, found.layout
-    if found.data_digest not in (None, data_digest):
+def faults(test: Selftest, installed: Installed, data_digest: str) -> Iterator[str]:
+    """Yield a sentence for each fault of the new system: a changed data disk, or wrong firmware or layout."""
+    model, layout = test.model, installed.layout
+    if installed.data_digest not in (None, data_digest):
         yield "The installation has changed the data disk."
-    if found.firmware is not None:
+    if installed.firmware is not None:
         firmware = firmware_words(
-            uefi=found.firmware is not Firmware.BIOS, secure_boot=found.firmware is Firmware.SECURE_BOOT
+            uefi=installed.firmware is not Firmware.BIOS,
+            secure_boot=installed.firmware is Firmware.SECURE_BOOT,
         )
         if firmware != model.firmware:
             yield f"The new system has booted with {firmware} instead of {model.firmware}."
@@ -71,10 +76,13 @@ def faults(test: Selftest, found: Installed, data_digest: str) -> Iterator[str]:
 
 
 def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
-    """For a test without faults. `seen` are those of `EVENTS` that its operation has logged."""
+    """Return the lists of what a test without faults has proven, and what it has not.
+
+    `seen` are those of `EVENTS` that its operation has logged.
+    """
     model = test.model
     has_loader = Event.BOOT_SHIM in seen or Event.BOOT_LOADER in seen
-    # With BIOS, the card has its own iPXE, which asks by DHCP for the script.
+    # With BIOS, the NIC has its own iPXE, which asks by DHCP for the script.
     has_asked = Event.BOOT_DISCOVER in seen or (Event.BOOT_IPXE in seen and not has_loader)
     optional = {
         "proxy DHCP beside your DHCP server": has_asked,

@@ -1,4 +1,5 @@
-"""Each check is a pure function of the `Facts`. None: it does not apply to this host.
+"""The single preflight checks. Each is a function of the `Facts`, and returns None if it does not apply.
 
-`preflight.py` lists all checks in their order.
+Nothing is queried here: `preflight/collect.py` collects the facts, and `preflight/run.py` lists all checks in
+their order. Whether the cluster can do without a node is checked in `cluster/ok_to_stop`.
 """

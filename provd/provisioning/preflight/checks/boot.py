@@ -11,13 +11,14 @@ REMOVE = "Remove that disk, erase it, or install on it too."
 
 
 def boot(facts: Facts) -> Check | None:
+    """Check that no pool or volume group on the disks that stay keeps the new system from booting."""
     erased = facts.disk_selection.chosen
     kept = [disk for disk in facts.disks or () if disk not in erased]
     if isinstance(facts.plan, str) or not erased or not kept:
         return None
     system, asks = new_system(facts, facts.plan), facts.boot_mode is BootMode.LIVE
     if obstacles := system.obstacles(erased, kept):
-        message = " ".join(f"{one.reason}." for one in obstacles)
+        message = " ".join(f"{obstacle.reason}." for obstacle in obstacles)
         if asks and facts.member is None:
             return warning("boot", message, advice=f"When the machine boots, {OFFERS}")
         anyway = f" If you start anyway, {facts.name} leaves the cluster. Then {OFFERS}" if asks else ""
@@ -35,6 +36,7 @@ def boot(facts: Facts) -> Check | None:
 
 
 def new_system(facts: Facts, plan: InstallPlan) -> NewSystem:
+    """Describe the system that `plan` installs, with the machine's firmware mode and its selected disks."""
     layout, hardware = facts.host.layout, facts.hardware
     bios = layout.bios if facts.contents and layout is not None else hardware.bios if hardware else None
     return NewSystem.of(plan, bios, facts.disk_selection.chosen, facts.disks or ())

@@ -1,4 +1,4 @@
-"""Whether a member runs Ceph, and whether its services survive a rebuild."""
+"""Whether a node runs Ceph, and whether its services survive a rebuild."""
 
 from provd.baremetal.images.installer_mode import version_of
 from provd.cluster.ok_to_stop import ceph as gate
@@ -13,29 +13,30 @@ from provd.proxmox.read.risks import Risks
 
 
 def runs_ceph(facts: Facts) -> bool:
-    """Also if only its disks say so."""
+    """Whether the host's node runs Ceph, according to the cluster, its services or only its disks."""
     return facts.member is not None and (gate.runs_ceph(facts) or bool(_osd_disks(facts) or _services(facts)))
 
 
 def osds(facts: Facts) -> Check | None:
-    survey, member = facts.survey, facts.member
-    if not isinstance(survey, Survey) or member is None:
+    """Check whether the node runs Ceph, and if so, whether its OSDs survive the rebuild."""
+    survey, node = facts.survey, facts.member
+    if not isinstance(survey, Survey) or node is None:
         return None
     evidence = f"the cluster lists Ceph on {listed(sorted(survey.ceph_nodes or ())) or 'no node'}"
     if runs_ceph(facts):
-        return _kept_or_lost(facts, evidence)
+        return _check_osds_survive(facts, evidence)
     if survey.ceph_nodes is None:
         return facts.unreadable("ceph", "provd could not read which nodes run Ceph.", "ceph_nodes")
-    if member.name in survey.ceph_unread and not isinstance(facts.risks, Risks):
+    if node.name in survey.ceph_unread and not isinstance(facts.risks, Risks):
         message = f"provd could not ask {facts.name} whether it runs Ceph."
-        if reason := survey.why_ceph_is_unknown(member):
+        if reason := survey.why_ceph_is_unknown(node):
             return unknown("ceph", message, reason, "Make sure that it runs, and check again in a minute.")
-        return warning("ceph", f"{message} No storage uses Ceph.", survey.ceph_unread[member.name])
+        return warning("ceph", f"{message} No storage uses Ceph.", survey.ceph_unread[node.name])
     return ok("ceph", f"{facts.name} does not run Ceph.", evidence)
 
 
 def packages(facts: Facts) -> Check | None:
-    """The new system must be able to install the release of Ceph that the old one has."""
+    """Check that the new system can install the release of Ceph that the old one runs."""
     if not isinstance(facts.risks, Risks) or not facts.risks.ceph_services:
         return None
     name, release, profile = "ceph packages", facts.risks.ceph_release, facts.profile
@@ -76,10 +77,12 @@ def packages(facts: Facts) -> Check | None:
 
 
 def _services(facts: Facts) -> frozenset[str]:
+    """Return the kinds of Ceph services that the node has reported, such as `osd`. Empty if unknown."""
     return facts.risks.ceph_services if isinstance(facts.risks, Risks) else frozenset()
 
 
-def _kept_or_lost(facts: Facts, evidence: str) -> Check:
+def _check_osds_survive(facts: Facts, evidence: str) -> Check:
+    """Return the check for a node with Ceph: it blocks if OSDs may be erased, and else needs consent."""
     lost = [device for device in facts.erased if device in _osd_disks(facts)]
     unplaced = "osd" in _services(facts) and not _osd_disks(facts)
     if lost or unplaced or not facts.contents or isinstance(facts.risks, str):
@@ -94,4 +97,5 @@ def _kept_or_lost(facts: Facts, evidence: str) -> Check:
 
 
 def _osd_disks(facts: Facts) -> list[str]:
+    """Return the devices of the node that hold data of Ceph."""
     return [device for device, contents in facts.contents.items() if CEPH in contents]

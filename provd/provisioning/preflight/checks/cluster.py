@@ -12,6 +12,10 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def reached(facts: Facts) -> Check:
+    """Check that the cluster which the host is to join responds, and through another node than the host.
+
+    A standalone host passes, unless the cluster still lists it.
+    """
     match facts.survey:
         case None if facts.still_member:
             return impossible(
@@ -60,6 +64,7 @@ def reached(facts: Facts) -> Check:
 
 
 def _standalone_advice(facts: Facts) -> str:
+    """Return the advice for a host that is configured as standalone, but is still in the cluster."""
     keep = (
         "To keep it in the cluster, run `provd export hosts.yaml`, remove its option `cluster` or give it "
         "the `product` pve there, and run `provd apply hosts.yaml`."
@@ -75,6 +80,7 @@ def _standalone_advice(facts: Facts) -> str:
 
 
 def credentials(facts: Facts) -> Check | None:
+    """Check that provd has the root password or an SSH key to remove and join the node."""
     if facts.survey is None:
         return None
     has = facts.credentials
@@ -102,6 +108,7 @@ def credentials(facts: Facts) -> Check | None:
 
 
 def permissions(facts: Facts) -> Check | None:
+    """Check that provd may read everything that it needs about the cluster, and warn if not."""
     if not isinstance(facts.survey, Survey):
         return None
     if not (denied := sorted(facts.survey.denied)):
@@ -115,18 +122,20 @@ def permissions(facts: Facts) -> Check | None:
 
 
 def certificate(facts: Facts) -> Check | None:
-    """The certificate of the member through which the host will join."""
+    """Warn if the TLS certificate of the node through which the host joins expires soon or is unreadable."""
     if not isinstance(facts.survey, Survey) or facts.cluster is None:
         return None
     name = facts.survey.asked.partition(" ")[0]
-    found = next((one for one in facts.survey.certificates if one.node.lower() == name.lower()), None)
-    if found is None or found.not_after is None:
+    own = next((cert for cert in facts.survey.certificates if cert.node.lower() == name.lower()), None)
+    if own is None or own.not_after is None:
         return warning("certificate", f"provd could not read when the certificate of {name} expires.")
-    left = found.not_after - facts.at
-    evidence = f"{found.fingerprint}, until {found.not_after:%Y-%m-%d}"
-    if left > EXPIRES_SOON:
-        return ok("certificate", f"The certificate of {name} is valid for {left.days} more days.", evidence)
-    when = f"expires in {left.days} days" if left > timedelta() else "has expired"
+    remaining = own.not_after - facts.at
+    evidence = f"{own.fingerprint}, until {own.not_after:%Y-%m-%d}"
+    if remaining > EXPIRES_SOON:
+        return ok(
+            "certificate", f"The certificate of {name} is valid for {remaining.days} more days.", evidence
+        )
+    when = f"expires in {remaining.days} days" if remaining > timedelta() else "has expired"
     return warning(
         "certificate",
         f"The certificate of {name} {when}. A renewed certificate has a new fingerprint.",
@@ -136,7 +145,10 @@ def certificate(facts: Facts) -> Check | None:
 
 
 def release(facts: Facts) -> Check | None:
-    """Members of one cluster should be of one major release (pvecm(1))."""
+    """Warn if the image has another major release of Proxmox VE than the other nodes, or that is unknown.
+
+    The nodes of one cluster should have one major release (pvecm(1)).
+    """
     if not isinstance(facts.survey, Survey) or facts.cluster is None:
         return None
     theirs = dict(facts.survey.releases) or {facts.survey.asked.partition(" ")[0]: facts.survey.release}
@@ -173,5 +185,6 @@ def release(facts: Facts) -> Check | None:
 
 
 def _major(version: str) -> int:
+    """Return the major number of a version such as `9.2`, or 0 if it has none."""
     digits = version.partition(".")[0]
     return int(digits) if digits.isascii() and digits.isdigit() and len(digits) < 4 else 0

@@ -32,16 +32,23 @@ ASKS = "If it is unclear which disk is meant, provd asks before anything is eras
 
 
 def disks(facts: Facts) -> Check | None:
+    """Check that it is clear and safe which disks the rebuild erases, and list the reported disks as
+    evidence.
+    """
     plan, selection, known = facts.plan, facts.disk_selection, facts.disks
     if isinstance(plan, str):
         return None
     evidence = f"{facts.name} has not reported its disks yet"
     if known is not None:
         evidence = f"reported disks: {_listed(known) or 'none'}"
-    return evolve(_unselectable(selection) or _check(facts, plan, selection), evidence=evidence)
+    return evolve(_unselectable(selection) or _check_selection(facts, plan, selection), evidence=evidence)
 
 
 def _unselectable(selection: DiskSelection) -> Check | None:
+    """Return a blocking check if the answer file cannot select exactly these disks, and else None.
+
+    It does not apply if provd gets a list of the disks when the machine boots.
+    """
     try:
         if not selection.expects_list:
             disk_selector(selection)
@@ -51,14 +58,18 @@ def _unselectable(selection: DiskSelection) -> Check | None:
     return None
 
 
-def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
+def _check_selection(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
+    """Match the plan's disks against the known ones, and return a check that says which are erased.
+
+    It blocks if a disk is unusable, missing or ambiguous, or if the running system is on other disks.
+    """
     known = facts.disks
     has_rule = any(form_of(name) is Form.RULE for name in plan.disks)
     try:
         check_usable(plan.disks)
         if known is None or (has_rule and not all(disk.size for disk in known)):
             advice = "" if selection.expects_list else BY_SERIAL
-            return warning("disks", _unseen(facts, selection), advice=advice)
+            return warning("disks", _unverified_message(facts, selection), advice=advice)
         erased = resolve(plan.disks, known)
     except UnusableDisk as exc:
         return impossible("disks", f"{capitalized(str(exc))}.", advice=f"Select another disk. {BY_SERIAL}")
@@ -67,7 +78,7 @@ def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
         return blocked(
             "disks",
             capitalized(str(exc)) + (", according to its last report." if outdated else "."),
-            advice=f"{BY_SERIAL} If you rebuild it anyway: {_unseen(facts, selection)}",
+            advice=f"{BY_SERIAL} If you rebuild it anyway: {_unverified_message(facts, selection)}",
         )
     system = [disk for disk in known if disk.system]
     if facts.contents and system and not set(system) & set(erased):
@@ -89,7 +100,8 @@ def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
     return ok("disks", message)
 
 
-def _unseen(facts: Facts, selection: DiskSelection) -> str:
+def _unverified_message(facts: Facts, selection: DiskSelection) -> str:
+    """Return the sentences that say what is erased if provd cannot identify the selected disks beforehand."""
     names = listed(selection.names, 12)
     if facts.boot_mode is BootMode.LIVE:
         return f"provd inspects the machine, then erases {names}. {ASKS}"
@@ -104,6 +116,7 @@ def _unseen(facts: Facts, selection: DiskSelection) -> str:
 
 
 def _doubts(selection: DiskSelection) -> Iterator[str]:
+    """Yield a warning for each selected disk whose name may mean another disk at the next boot."""
     known, devices = selection.latest.disks, [disk.device for disk in selection.chosen]
     for name in selection.names:
         if form_of(name) is Form.KERNEL and name not in devices:
@@ -118,5 +131,6 @@ def _doubts(selection: DiskSelection) -> Iterator[str]:
             yield f"{disk.device} has no serial number of its own. provd asks again when the machine boots."
 
 
-def _listed(found: Iterable[Disk]) -> str:
-    return listed([disk.detailed for disk in found], 12)
+def _listed(devices: Iterable[Disk]) -> str:
+    """Return the detailed descriptions of up to 12 disks as a list in words."""
+    return listed([disk.detailed for disk in devices], 12)

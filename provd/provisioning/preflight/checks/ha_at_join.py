@@ -6,9 +6,11 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 NAME = "ha at join"
 HOMELESS = ("recovery", "fence")
+"""The HA states of a service that waits for a node."""
 
 
 def ha_at_join(facts: Facts) -> Check | None:
+    """Warn if HA can start guests on the host as soon as it joins, before provd has checked it."""
     if not isinstance(survey := facts.survey, Survey) or survey.cluster is None:
         return None
     if not (reasons := _reasons(facts, survey)):
@@ -20,12 +22,18 @@ def ha_at_join(facts: Facts) -> Check | None:
 
 
 def _reasons(facts: Facts, survey: Survey) -> list[str]:
+    """Return why HA may start guests on the host when it joins: waiting services, and rules that name it.
+
+    HA services or rules that could not be read are a reason too.
+    """
     if survey.ha_services is None:
         return ["the HA services could not be read"]
-    if not (active := [one for one in survey.ha_services if not one.stays]):
+    if not (active := [service for service in survey.ha_services if not service.stays]):
         return []
-    found = [f"{one.sid} waits for a node" for one in active if one.state in HOMELESS]
+    reasons = [f"{service.sid} waits for a node" for service in active if service.state in HOMELESS]
     if survey.ha_rules is None:
-        return [*found, "the HA rules could not be read"]
-    naming = (one for one in survey.ha_rules if any(map(facts.is_this_host, one.nodes)) and not one.avoids)
-    return [*found, *(f"the {one.kind} {one.id} names it" for one in naming)]
+        return [*reasons, "the HA rules could not be read"]
+    naming = (
+        rule for rule in survey.ha_rules if any(map(facts.is_this_host, rule.nodes)) and not rule.avoids
+    )
+    return [*reasons, *(f"the {rule.kind} {rule.id} names it" for rule in naming)]

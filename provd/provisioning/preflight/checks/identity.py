@@ -6,43 +6,44 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def name(facts: Facts) -> Check:
+    """Check that no other host has this host's name, and that a node with that name is the same machine."""
     if namesakes := [other for other in facts.others if facts.is_this_host(other.hostname)]:
         return impossible("name", f"{len(namesakes) + 1} registered hosts are named {facts.name}.")
     if facts.cluster is None:
         return ok("name", f"No other registered host is named {facts.name}.")
-    member = facts.member
-    if member is None:
+    node = facts.member
+    if node is None:
         return ok("name", f"The name {facts.name} is unique.")
-    listed_as = f"node ID {member.nodeid}, address {member.address or 'unknown'}"
+    listed_as = f"node ID {node.nodeid}, address {node.address or 'unknown'}"
     machine = facts.machine if facts.machine is not None and facts.machine.links else facts.lookup.namesake
-    # New hardware can replace a member that is offline.
-    if machine.has(facts.host.mac) or (machine.links and member.online):
+    # New hardware can replace a node that is offline.
+    if machine.has(facts.host.mac) or (machine.links and node.online):
         cards = f"network cards: {listed([str(link.mac) for link in machine.links])}"
         if machine.has(facts.host.mac):
-            return ok("name", f"The node {member.name} is this host.", f"{listed_as}, {cards}")
+            return ok("name", f"The node {node.name} is this host.", f"{listed_as}, {cards}")
         return blocked(
             "name",
-            f"The node {member.name} has no network card with the MAC address {facts.host.mac}. "
-            f"The rebuild would remove {member.name} from the cluster and erase another machine.",
+            f"The node {node.name} has no network card with the MAC address {facts.host.mac}. "
+            f"The rebuild would remove {node.name} from the cluster and erase another machine.",
             cards,
             "Correct the MAC address or the name of this host.",
         )
     own = {str(address) for address in (facts.host.ip, *facts.wanted_addresses) if address is not None}
-    theirs = {str(member.address), *member.links.values()}
+    theirs = {str(node.address), *node.links.values()}
     if own & theirs:
-        return ok("name", f"The node {member.name} is this host.", listed_as)
-    state = "online" if member.online else "offline"
-    if facts.host.ip is not None and member.online:
+        return ok("name", f"The node {node.name} is this host.", listed_as)
+    state = "online" if node.online else "offline"
+    if facts.host.ip is not None and node.online:
         return unknown(
             "name",
-            f"The node {member.name} may be another machine: it is online at "
-            f"{member.address or 'an unknown address'}, but {facts.name} was last seen at {facts.host.ip}.",
+            f"The node {node.name} may be another machine: it is online at "
+            f"{node.address or 'an unknown address'}, but {facts.name} was last seen at {facts.host.ip}.",
             listed_as,
             "If it is another machine, register this host under another name.",
         )
     return warning(
         "name",
-        f"provd cannot verify that the {state} cluster node {member.name} is this host. The rebuild "
+        f"provd cannot verify that the {state} cluster node {node.name} is this host. The rebuild "
         "replaces it.",
         listed_as,
         f"Verify that {facts.host.mac} is a network card of that machine.",
@@ -50,16 +51,17 @@ def name(facts: Facts) -> Check:
 
 
 def address(facts: Facts) -> Check:
-    members = facts.rest.nodes if facts.rest is not None else ()
+    """Check that no other node or host has the host's IP addresses, and report if its address changes."""
+    nodes = facts.rest.nodes if facts.rest is not None else ()
     used = {
         text: node.name
-        for node in members
+        for node in nodes
         for text in (*([str(node.address)] if node.address is not None else []), *node.links.values())
     }
-    wanted = [str(one) for one in facts.wanted_addresses]
-    compared = len(used) + sum(len(one.addresses) for one in facts.others)
+    wanted = [str(ip) for ip in facts.wanted_addresses]
+    compared = len(used) + sum(len(other.addresses) for other in facts.others)
     evidence = f"compared with {compared} addresses of nodes and hosts"
-    if taken := [f"{one} is the address of node {used[one]}" for one in wanted if one in used]:
+    if taken := [f"{ip} is the address of node {used[ip]}" for ip in wanted if ip in used]:
         return impossible(
             "address",
             f"{listed(taken)}. A duplicate address can stop the whole cluster.",
@@ -68,11 +70,11 @@ def address(facts: Facts) -> Check:
         )
     if len(set(wanted)) < len(wanted):
         return impossible("address", f"The host's options contain an address twice: {listed(wanted)}.")
-    theirs = {str(one): other.hostname for other in facts.others for one in other.addresses}
-    if taken := [f"{one} is the address of host {theirs[one]}" for one in wanted if one in theirs]:
+    theirs = {str(ip): other.hostname for other in facts.others for ip in other.addresses}
+    if taken := [f"{ip} is the address of host {theirs[ip]}" for ip in wanted if ip in theirs]:
         return blocked("address", f"{listed(taken)}.", evidence, "Change the address of one of them.")
-    if (of_member := chosen_address(facts) or node_address(facts)) is not None:
-        return of_member
+    if (check := chosen_address(facts) or node_address(facts)) is not None:
+        return check
     last = str(facts.host.ip) if facts.host.ip is not None else ""
     if not wanted and (owner := used.get(last) or theirs.get(last)):
         return warning(
@@ -87,12 +89,13 @@ def address(facts: Facts) -> Check:
 
 
 def address_in_use(facts: Facts) -> Check | None:
-    if taken := [one for one in facts.address_conflicts if one.who]:
-        message = f"{listed([f'{one.address} is the address of {one.who}' for one in taken])}."
+    """Block if another machine has a new address of the host, and warn if provd could not probe it."""
+    if taken := [conflict for conflict in facts.address_conflicts if conflict.who]:
+        message = f"{listed([f'{conflict.address} is the address of {conflict.who}' for conflict in taken])}."
         advice = f"Give {facts.name} another address. If that one has become free, run `provd cluster check`."
-        refuse = impossible if any(one.is_certain for one in taken) else blocked
+        refuse = impossible if any(conflict.is_certain for conflict in taken) else blocked
         return refuse("address in use", message, advice=advice)
-    if unseen := [str(one.address) for one in facts.address_conflicts]:
+    if unseen := [str(conflict.address) for conflict in facts.address_conflicts]:
         return warning(
             "address in use",
             f"provd could not look whether another machine has {listed(unseen)}.",
@@ -102,6 +105,7 @@ def address_in_use(facts: Facts) -> Check | None:
 
 
 def nodeid(facts: Facts) -> Check | None:
+    """Check that no other node has the corosync node ID in the host's options."""
     wanted = facts.host.options.nodeid
     if facts.rest is None or wanted is None:
         return None

@@ -1,4 +1,4 @@
-"""Whether there is an installer, and a running member can download it."""
+"""Whether there is an installer, and a running node can download it."""
 
 from attrs import evolve
 
@@ -8,6 +8,7 @@ from provd.provisioning.preflight.facts import ExternalInstaller, Facts
 
 
 def image(facts: Facts) -> Check:
+    """Check that there is an undamaged installer image. An external installer gets a warning."""
     if facts.install_facts.image_problem:
         return impossible("image", facts.install_facts.image_problem, advice=IMPORT_AGAIN)
     match facts.image:
@@ -28,6 +29,7 @@ def image(facts: Facts) -> Check:
 
 
 def first_use(facts: Facts) -> Check | None:
+    """Block an image that has failed a test installation, and warn of an unproven one for a running node."""
     if (test := facts.image_refuted_by) is not None:
         return blocked(
             "first use",
@@ -47,6 +49,7 @@ def first_use(facts: Facts) -> Check | None:
 
 
 def download(facts: Facts) -> Check | None:
+    """Check the result of the trial download of the installer. None if there was no trial."""
     error = facts.install_facts.download_error
     if error is None and facts.install_facts.unread:
         return unknown(

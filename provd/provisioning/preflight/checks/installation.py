@@ -20,10 +20,12 @@ NEVER_SEEN = "has not reported its hardware yet"
 
 
 def free(facts: Facts) -> Check | None:
+    """Block the rebuild if the host is busy with another operation, or provd changes no machine at all."""
     return impossible("host", f"{facts.busy}.") if facts.busy is not None else None
 
 
 def protection(facts: Facts) -> Check | None:
+    """Block the rebuild if the host is protected from being erased."""
     if not facts.protected:
         return None
     advice = (
@@ -35,6 +37,7 @@ def protection(facts: Facts) -> Check | None:
 
 
 def power(facts: Facts) -> Check | None:
+    """Report whether provd can power the machine on. None without a power driver, or with Wake-on-LAN."""
     match facts.power:
         case None | WakeOnLan():
             return None
@@ -46,13 +49,14 @@ def power(facts: Facts) -> Check | None:
 
 
 def memory_size(facts: Facts) -> Check:
+    """Check that the machine has enough memory to load the installer over the network."""
     release = facts.image if isinstance(facts.image, str) else _last_release(facts)
     installer = installer_release(facts.product, version_of(release))
     needed = memory.memory_needed(wording.release(installer))
-    has = facts.host.memory_mib
-    if has is not None:
-        evidence = f"{has} MiB; the {release} installer needs {needed} MiB"
-        if memory.fits(wording.release(installer), has):
+    memory_mib = facts.host.memory_mib
+    if memory_mib is not None:
+        evidence = f"{memory_mib} MiB; the {release} installer needs {needed} MiB"
+        if memory.fits(wording.release(installer), memory_mib):
             return ok("memory", "The machine has enough memory for the installer.", evidence)
         return blocked(
             "memory",
@@ -75,11 +79,12 @@ def memory_size(facts: Facts) -> Check:
 
 
 def network_boot(facts: Facts) -> Check | None:
+    """Block the rebuild while PXE boot is off, because no administrator has confirmed the network."""
     return None if facts.network_confirmed else unconfirmed_network("network boot")
 
 
 def _boot_doubts(facts: Facts) -> dict[str, str]:
-    """Return each reason why the network boot could fail, with its advice."""
+    """Return each reason why the PXE boot could fail, with its advice."""
     doubts = {}
     if not facts.has_network_booted and facts.install_facts.lacks_boot_entry:
         message = (
@@ -93,7 +98,7 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
     if not facts.has_network_booted and facts.install_facts.unread:
         message = f"{facts.name} has never booted from provd, and provd could not read its UEFI entries."
         doubts[message] = "Check again."
-    # An earlier network boot proves nothing here: the port often gets its tag or bond after the installation.
+    # An earlier PXE boot proves nothing here: the port often gets its tag or bond after the installation.
     if facts.is_online and (needs := switch_needs(facts)):
         doubts[f"{needs} Otherwise it could leave the cluster, and not be installed."] = (
             "Look at the settings of that port."
@@ -104,13 +109,16 @@ def _boot_doubts(facts: Facts) -> dict[str, str]:
 
 
 def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
-    """Return the present doubts that the owner accepts, in this request or in an earlier one."""
+    """Return the present doubts about the PXE boot that the owner accepts, now or in an earlier request."""
     doubts = frozenset(_boot_doubts(facts))
     return doubts if Untested.NETWORK_BOOT in facts.accept_untested else doubts & facts.accepted_boot_doubts
 
 
 def boot_evidence(facts: Facts) -> Check | None:
-    """A running node leaves the cluster before it restarts. Without SSH, it only leaves after its boot."""
+    """Require the owner's confirmation if there is a reason to doubt that the host can PXE boot.
+
+    A running node leaves the cluster before it reboots. Without SSH, it only leaves after its boot.
+    """
     if not (doubts := _boot_doubts(facts)):
         return None
     part = Untested.NETWORK_BOOT
@@ -118,12 +126,13 @@ def boot_evidence(facts: Facts) -> Check | None:
         return warning(
             part.value, " ".join(doubts), "you have confirmed for an earlier rebuild that it works"
         )
-    word = f"If you know that it works, say so in the dialog or with `--accept-untested {part}`."
+    how_to_accept = f"If you know that it works, say so in the dialog or with `--accept-untested {part}`."
     check = facts.untested(part, " ".join(doubts), "")
-    return evolve(check, advice=" ".join([*doubts.values(), word])) if check.blocks else check
+    return evolve(check, advice=" ".join([*doubts.values(), how_to_accept])) if check.blocks else check
 
 
 def plan(facts: Facts) -> Check:
+    """Check that the host's configuration gives a valid install plan, and summarize that plan."""
     if isinstance(facts.plan, str):
         return impossible("plan", f"The configuration is not valid: {facts.plan}.")
     if facts.onto is not None:
@@ -139,7 +148,7 @@ def plan(facts: Facts) -> Check:
 
 
 def answer(facts: Facts) -> Check | None:
-    """Validates the complete answer file."""
+    """Check that there is a root password, and that the installer would accept the complete answer file."""
     if isinstance(facts.plan, str):
         return None
     if not facts.plan.root_password_hash:
@@ -158,4 +167,5 @@ def answer(facts: Facts) -> Check | None:
 
 
 def _last_release(facts: Facts) -> str:
+    """Return the release of the installer that last ran on the machine, or else the assumed release."""
     return wording.release(facts.hardware.installer if facts.hardware is not None else ASSUMED_RELEASE)

@@ -1,4 +1,4 @@
-"""Whether a member gets its file system, RAID, domain and time zone again."""
+"""Whether a node gets its file system, RAID, domain and time zone again."""
 
 from collections.abc import Iterator, Sequence
 
@@ -13,10 +13,15 @@ from provd.domain.provisioning.layout import Layout
 from provd.provisioning.preflight.facts import Facts, listed
 
 LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
-"""What the installer creates for guests on the system disk."""
+"""The storage that the installer creates for guests on the system disk, by the kind of file system."""
 
 
 def layout(facts: Facts) -> Check | None:
+    """Check that the planned disk layout can be installed, and report how it differs from the old one.
+
+    It blocks if encryption, other partitions or a storage would be lost, or if the disks are unhealthy or too
+    unequal in size.
+    """
     plan, old, choose = facts.plan, facts.host.layout, _how_to_choose(facts)
     if isinstance(plan, str):
         return None
@@ -24,7 +29,7 @@ def layout(facts: Facts) -> Check | None:
     if old is not None and old.obstacle and not chosen and facts.member is not None:
         message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
         return blocked("layout", message, advice=choose)
-    if old is not None and facts.contents and (trouble := _state(facts, old)):
+    if old is not None and facts.contents and (trouble := _check_disk_state(facts, old)):
         return trouble
     if unequal := _unequal_disks(plan, facts.disk_selection.chosen):
         return (impossible if facts.contents else blocked)(
@@ -56,17 +61,21 @@ def layout(facts: Facts) -> Check | None:
 
 
 def _how_to_choose(facts: Facts) -> str:
+    """Return the advice on how to choose another file system or other disks."""
     if facts.chooses_system:
         return "Choose another file system, or other disks."
     return "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
 
 
-def _state(facts: Facts, old: Layout) -> Check | None:
-    """What blocks the rebuild of a running member, whichever file system it gets."""
+def _check_disk_state(facts: Facts, old: Layout) -> Check | None:
+    """Return a blocking check if the running node's system disks are encrypted or unhealthy, and else None.
+
+    This applies whichever file system it gets.
+    """
     erased = facts.disk_selection.chosen
     problems, choose = [], _how_to_choose(facts)
     if old.is_encrypted or any(
-        one.kind == LUKS for disk in facts.disks or () if disk.system for one in disk.contents or ()
+        content.kind == LUKS for disk in facts.disks or () if disk.system for content in disk.contents or ()
     ):
         message = (
             f"The system disks of {facts.name} are encrypted. The installer does not encrypt the new system."
@@ -84,12 +93,12 @@ def _state(facts: Facts, old: Layout) -> Check | None:
 
 
 def kept(old: Layout, plan: InstallPlan) -> Iterator[str]:
-    """What the installer repeats, like `the domain lab.example`."""
+    """Yield a phrase for each setting that the installer repeats, such as `the domain lab.example`."""
     return (f"the {name} {new}" for name, before, new in _settings(old, plan) if before == new)
 
 
 def changes(old: Layout, plan: InstallPlan) -> Iterator[str]:
-    """One sentence for each thing that the installer does in another way."""
+    """Yield a sentence for each way in which the planned installation differs from the old layout."""
     for name, before, new in _settings(old, plan):
         if before != new:
             yield f"The {name} becomes {new}" + (f" instead of {before}." if before else ".")
@@ -99,30 +108,45 @@ def changes(old: Layout, plan: InstallPlan) -> Iterator[str]:
 
 
 def _settings(old: Layout, plan: InstallPlan) -> Iterator[tuple[str, str | None, str]]:
+    """Yield the name, the old value and the new value of the domain, the time zone and the file system."""
     yield "domain", old.domain, plan.domain
     yield "time zone", old.timezone, plan.timezone
     yield "file system", _system(old), _system(plan)
 
 
-def _system(it: Layout | InstallPlan) -> str:
-    disks = f"on {len(it.disks)} disks" if len(it.disks) > 1 else ""
-    return " ".join(filter(None, [it.filesystem, it.raid, disks]))
+def _system(setup: Layout | InstallPlan) -> str:
+    """Describe a file system with its RAID level and number of disks, such as `zfs raid1 on 2 disks`."""
+    disks = f"on {len(setup.disks)} disks" if len(setup.disks) > 1 else ""
+    return " ".join(filter(None, [setup.filesystem, setup.raid, disks]))
 
 
 def _unequal_disks(plan: InstallPlan, disks: Sequence[Disk]) -> Sequence[Disk]:
-    """Two that the installer does not put into one mirror or RAIDZ. It measures against the first one."""
+    """Return two disks whose sizes differ too much for one ZFS mirror or RAIDZ, or nothing if all fit.
+
+    The installer measures against the first one.
+    """
     if plan.filesystem != "zfs" or plan.raid == "raid0" or not all(disk.size for disk in disks):
         return ()
     # Their order can change at each boot, so the pairs of a RAID10 are unknown. These are the best ones.
     ordered = sorted(disks, key=lambda disk: disk.size)
     groups = [ordered[n : n + 2] for n in range(0, len(ordered), 2)] if plan.raid == "raid10" else [ordered]
-    return next(((one[0], one[-1]) for one in groups if one and not have_similar_sizes(one[0], one[-1])), ())
+    return next(
+        ((group[0], group[-1]) for group in groups if group and not have_similar_sizes(group[0], group[-1])),
+        (),
+    )
 
 
 def _missing_storage(facts: Facts, plan: InstallPlan) -> str:
-    """A join replaces the new system's list of storages with that of the cluster."""
+    """Return the cluster's local storage, such as `local-lvm`, that the planned file system cannot provide.
+
+    Empty if there is none. A join replaces the new system's list of storages with that of the cluster.
+    """
     storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
-    here = {one.id for one in storages or () if not one.nodes or any(map(facts.is_this_host, one.nodes))}
+    here = {
+        storage.id
+        for storage in storages or ()
+        if not storage.nodes or any(map(facts.is_this_host, storage.nodes))
+    }
     old, new = facts.host.layout, LOCAL_STORAGE[options_key(plan.filesystem)]
     if old is not None and old.filesystem:
         here &= {LOCAL_STORAGE[options_key(old.filesystem)]}

@@ -1,4 +1,4 @@
-"""Whether the machine is a cluster member that the other checks miss, because they go by its name."""
+"""Whether the machine is a cluster node that the other checks miss, because they go by its name."""
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
@@ -9,6 +9,7 @@ NAME = "machine"
 
 
 def machine(facts: Facts) -> Check | None:
+    """Check that the host's machine is not a cluster node under another name, or in another cluster."""
     check = other_node(facts.name, facts.lookup)
     if check is None and facts.survey is None and isinstance(facts.lookup.survey, str):
         return unknown(
@@ -21,7 +22,11 @@ def machine(facts: Facts) -> Check | None:
 
 
 def other_node(name: str, lookup: Lookup) -> Check | None:
-    """For everything that erases the host `name`. None: nothing matches, and no cluster lists members."""
+    """Check that the machine of the host `name` is not a node under another name, or in another cluster.
+
+    This is for every operation that erases the host. Returns None if nothing matches and no cluster lists
+    nodes.
+    """
     found, survey = lookup.found, lookup.survey
     if found is not None and found.member.former:
         return _unlisted(name, found, "provd no longer manages that cluster")
@@ -35,17 +40,18 @@ def other_node(name: str, lookup: Lookup) -> Check | None:
         return None
     if not lookup.unread or (found is not None and found.certain):
         return ok(NAME, f"No cluster node with another name is the machine of {name}.")
-    result = unknown if any(_is_in_use(survey, one) for one in lookup.unread) else warning
+    result = unknown if any(_is_in_use(survey, unread) for unread in lookup.unread) else warning
     return result(
         NAME,
         f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be in the "
         "cluster.",
-        "; ".join(f"{member}: {reason}" for member, reason in lookup.unread.items()),
+        "; ".join(f"{node}: {reason}" for node, reason in lookup.unread.items()),
         "Let provd read each node once while it runs, or make sure that this is another machine.",
     )
 
 
 def _misnamed(name: str, found: Recognized) -> Check:
+    """Return the blocking check for a host whose machine is, or seems to be, a node with another name."""
     result, verb = (impossible, "is") if found.certain else (blocked, "seems to be")
     return result(
         NAME,
@@ -56,6 +62,7 @@ def _misnamed(name: str, found: Recognized) -> Check:
 
 
 def _unlisted(name: str, found: Recognized, why: str) -> Check:
+    """Return the blocking check for a host last seen as a node of a cluster that provd could not check."""
     return blocked(
         NAME,
         f"{name} was last seen as {found.member}. {why}, so its guests and quorum were not checked.",
@@ -65,7 +72,7 @@ def _unlisted(name: str, found: Recognized, why: str) -> Check:
 
 
 def _is_in_use(survey: Survey, name: str) -> bool:
-    """Whether the member votes, or may have guests or data of Ceph."""
+    """Whether the node votes, or may have guests or data of Ceph."""
     node = survey.cluster.node(name) if survey.cluster is not None else None
     if node is None or node.online or survey.guests is None:
         return True

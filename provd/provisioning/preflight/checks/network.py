@@ -1,4 +1,4 @@
-"""Whether the new system will have its network cards, its address, and one in each corosync network."""
+"""Whether the new system will have its NICs, its address, and an address in each corosync network."""
 
 from collections.abc import Sequence
 from ipaddress import ip_interface
@@ -30,16 +30,17 @@ from provd.host_os.restore import network as old_network
 from provd.host_os.restore.nics import PhysicalNic
 from provd.provisioning.preflight.facts import Facts, listed
 
-# --- network cards ---
+# --- NICs ---
 
 
 def nic(facts: Facts) -> Check | None:
+    """Check that the machine has the NIC that is to be its management interface."""
     if isinstance(facts.plan, str):
         return None
     if facts.install_facts.unread:
         return _unread("nic", facts)
     wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
-    cards, card = _cards(facts), _management_card(facts)
+    cards, card = _known_nics(facts), _management_nic(facts)
     if cards is None:
         message = f"The management interface is {wanted}. Only the installer can confirm that."
         return warning("nic", message, _reported(facts))
@@ -66,7 +67,11 @@ def nic(facts: Facts) -> Check | None:
 
 
 def profile(facts: Facts) -> Check:
-    interfaces, cards = facts.profile.network, _cards(facts)
+    """Check that the machine has all NICs that the network in its profile needs.
+
+    It passes if the old network files are restored, or the profile has no network.
+    """
+    interfaces, cards = facts.profile.network, _known_nics(facts)
     old = facts.restoration.plan
     if old is not None and old.has_network:
         return ok("network", "The host gets its network files and the names of its network cards back.")
@@ -74,7 +79,7 @@ def profile(facts: Facts) -> Check:
         return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
     if facts.install_facts.unread:
         return _unread("network", facts)
-    used = {name.partition(".")[0] for one in interfaces for name in (one.name, *one.lower)}
+    used = {name.partition(".")[0] for interface in interfaces for name in (interface.name, *interface.lower)}
     needed = {name for name in used if not is_virtual(name)}
     needed -= set(old.card_names.values() if old else ())
     if cards is None and needed:
@@ -89,11 +94,18 @@ def profile(facts: Facts) -> Check:
             _reported(facts),
             f"Correct `network` in the profile{adopt}.",
         )
-    return ok("network", f"The profile sets up {listed([one.name for one in interfaces])}.", _reported(facts))
+    return ok(
+        "network",
+        f"The profile sets up {listed([interface.name for interface in interfaces])}.",
+        _reported(facts),
+    )
 
 
-def _cards(facts: Facts) -> Sequence[PhysicalNic] | None:
-    """Those of the running member, else those of the last hardware report."""
+def _known_nics(facts: Facts) -> Sequence[PhysicalNic] | None:
+    """Return the NICs of the running node, else those of the last hardware report.
+
+    None if they are unknown.
+    """
     if facts.install_facts.cards or facts.hardware is None:
         return facts.install_facts.cards or None
     has_names = facts.profile.network or (not isinstance(facts.plan, str) and facts.plan.management_nic)
@@ -102,26 +114,30 @@ def _cards(facts: Facts) -> Sequence[PhysicalNic] | None:
     return [PhysicalNic(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
 
 
-def _management_card(facts: Facts) -> PhysicalNic | None:
+def _management_nic(facts: Facts) -> PhysicalNic | None:
+    """Return the known NIC that `management_nic` names or, if that is unset, the one with the host's MAC."""
     name = None if isinstance(facts.plan, str) else facts.plan.management_nic
-    cards = _cards(facts) or ()
-    return next((one for one in cards if (one.new_name == name if name else one.mac == facts.host.mac)), None)
+    cards = _known_nics(facts) or ()
+    return next((nic for nic in cards if (nic.new_name == name if name else nic.mac == facts.host.mac)), None)
 
 
 def _lacks(facts: Facts) -> str:
+    """Return the end of a sentence about a missing NIC. It depends on where the list of NICs comes from."""
     if facts.install_facts.cards:
         return "the new system will not have"
     return "the machine did not report at its last installation"
 
 
 def _reported(facts: Facts) -> str:
-    cards = _cards(facts)
+    """Return the evidence for a check: the list of the reported NICs, or that none were reported yet."""
+    cards = _known_nics(facts)
     if cards is None:
         return f"no installer has reported the network cards of {facts.name} yet"
     return f"reported: {listed([str(card) for card in cards], 12)}"
 
 
 def _unread(name: str, facts: Facts) -> Check:
+    """Return the check `name` with an unknown result, because provd could not read the node's NICs."""
     return unknown(
         name,
         f"provd could not read the network cards of {facts.name}.",
@@ -134,9 +150,9 @@ def _unread(name: str, facts: Facts) -> Check:
 
 
 def kept_address(facts: Facts) -> StaticAddress | None:
-    """What a rebuild saves as the option `address`.
+    """Return the static address that a rebuild saves as the host's option `address`, or None.
 
-    That is a newer one, or that of a member that was set up by hand, if the installer can set it up again.
+    That is a newer one, or that of a node that was set up by hand, if the installer can set it up again.
     """
     if facts.address_choice.sources:
         return facts.address_choice.address
@@ -159,32 +175,32 @@ def kept_address(facts: Facts) -> StaticAddress | None:
 
 
 def _installed_ip(facts: Facts) -> IPAddress | None:
-    """The address that the host got from its last installation. An imported member has had none."""
+    """Return the address that the host got from its last installation, or None for an imported node."""
     is_imported = facts.hardware is not None and not facts.hardware.identity
     return None if is_imported and facts.host.hardware_id is None else facts.host.ip
 
 
 def _has_management_port(facts: Facts) -> bool:
-    """Whether the card that the installer uses carries the member's address now."""
-    card, present = _management_card(facts), facts.restoration.present
+    """Whether the NIC that the installer uses carries the node's management address now."""
+    card, present = _management_nic(facts), facts.restoration.present
     if card is not None and (card.new_name or card.name) in facts.install_facts.management_ports:
         return True
     return present is not None and installer_card(facts, present) in old_network.management_ports(present)
 
 
 def installer_card(facts: Facts, system: Settings) -> str | None:
-    """The name that `system` has for the card that the installer uses."""
+    """Return the name that the old `system` has for the NIC that the installer uses, or None if unknown."""
     names, configured = (
         old_network.cards(system),
         isinstance(facts.plan, InstallPlan) and facts.plan.management_nic,
     )
     if configured and configured in names.values():
         return configured
-    return names.get(str((_management_card(facts) or facts.host).mac))
+    return names.get(str((_management_nic(facts) or facts.host).mac))
 
 
 def chosen_address(facts: Facts) -> Check | None:
-    """The check `address` if its sources disagree."""
+    """Return the check `address` if the sources of the host's address disagree, and else None."""
     choice = facts.address_choice
     if choice.address is None or not choice.sources:
         return None
@@ -205,6 +221,7 @@ def chosen_address(facts: Facts) -> Check | None:
 
 
 def _described(value: StaticAddress | IPAddress) -> str:
+    """Return an address as text, with its gateway and DNS server if it is a static one."""
     return (
         f"{value.cidr}, gateway {value.gateway}, DNS {value.dns}"
         if isinstance(value, StaticAddress)
@@ -213,7 +230,10 @@ def _described(value: StaticAddress | IPAddress) -> str:
 
 
 def node_address(facts: Facts) -> Check | None:
-    """The check `address` for a member whose address is neither configured nor from its last rebuild."""
+    """Return the check `address` for a node whose address is neither configured nor from its last rebuild.
+
+    It says whether the node keeps that address, moves to another, or falls back to DHCP.
+    """
     static, wanted = facts.install_facts.address, facts.host.options.address
     if facts.member is None:
         return None
@@ -224,7 +244,7 @@ def node_address(facts: Facts) -> Check | None:
         return warning("address", f"{facts.name} moves from {present} to {wanted.cidr.ip}.")
     if kept_address(facts) is not None:
         return ok("address", f"{facts.name} keeps {present}. The rebuild saves it as the option `address`.")
-    if facts.uplinks and all(one.tag for one in facts.uplinks):
+    if facts.uplinks and all(uplink.tag for uplink in facts.uplinks):
         return warning("address", f"provd cannot set up {present}: see the check vlan.")
     return (warning if static is None else blocked)(
         "address",
@@ -241,7 +261,7 @@ def node_address(facts: Facts) -> Check | None:
 
 
 def links(facts: Facts) -> Check | None:
-    """A member needs one address for each corosync link, from which it reaches the others on that link."""
+    """Check that the new system has an address for each corosync link that reaches the other nodes."""
     if facts.rest is None or not facts.rest.nodes:
         return None
     names = facts.install_facts.names
@@ -260,7 +280,7 @@ def links(facts: Facts) -> Check | None:
     except Invalid as exc:
         return blocked("links", f"The network of the profile does not fit: {exc}.", advice="Correct it.")
     chosen = assign(wanted, addresses)
-    has = listed([str(one.interface or "one from DHCP") for one in addresses])
+    has = listed([str(address.interface or "one from DHCP") for address in addresses])
     evidence = f"links {', '.join(str(link.number) for link in wanted)}; addresses of the host: {has}"
     adopt = f", or run `provd host adopt {facts.name}`" if facts.install_facts.cards else ""
     advice = f"Give it an address there with `network` in its profile{adopt}."
@@ -272,19 +292,22 @@ def links(facts: Facts) -> Check | None:
         )
         routed = " Name a routed address in its option `links` too."
         return (blocked if may_fit else impossible)("links", message, evidence, advice + routed)
-    used = {one.interface.ip for one in chosen.values() if one.interface}
-    if extra := [str(one) for one in facts.host.options.links or () if one not in used]:
+    used = {address.interface.ip for address in chosen.values() if address.interface}
+    if extra := [str(ip) for ip in facts.host.options.links or () if ip not in used]:
         message = f"The cluster has no corosync link for {listed(extra)}."
         return impossible("links", message, evidence, "Remove it from the host's option `links`.")
     for link in wanted:
-        if doubt := _doubt(facts, link, chosen[link.number], planned):
+        if doubt := _link_problem(facts, link, chosen[link.number], planned):
             return (warning if facts.member is None else blocked)("links", doubt, evidence, advice)
     hosts = f" provd adds {listed(names)} to its /etc/hosts if it cannot resolve them." if names else ""
     return ok("links", f"The host has an address for each corosync link.{hosts}", evidence)
 
 
 def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
-    """The addresses that the new system sets up, and its choices for corosync. Raises `Invalid`."""
+    """Return the addresses that the new system sets up, and its candidates for the corosync links.
+
+    Raises `Invalid` if the network of the profile does not fit.
+    """
     static = facts.host.options.address or facts.install_facts.address
     planned, declared = [static.cidr] if static else [], []
     for interface in facts.profile.network or ():
@@ -301,14 +324,20 @@ def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[Ho
     # With DHCP, the host's number in a network of the profile is known only from this option.
     for ip in options or ():
         planned = [
-            ip_interface((ip, one.network.prefixlen)) if is_network(one) and ip in one.network else one
-            for one in planned
+            ip_interface((ip, own.network.prefixlen)) if is_network(own) and ip in own.network else own
+            for own in planned
         ]
     management = static.cidr.ip if static else None
     return planned, host_addresses(planned, management, declared if options is None else options)
 
 
-def _doubt(facts: Facts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]) -> str:
+def _link_problem(
+    facts: Facts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]
+) -> str:
+    """Return why the address declared for a corosync link may not work there, or an empty text.
+
+    Either no interface gets it, or it is outside the link's network and has no route.
+    """
     if address.interface is None or fit(link, address) is not Fit.DECLARED:
         return ""
     if (old := facts.restoration.plan) and address.interface.ip in old.links(facts.restoration.links):

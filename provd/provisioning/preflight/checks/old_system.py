@@ -1,4 +1,4 @@
-"""Whether provd could read the system of a member, and what would be erased with it."""
+"""Whether provd could read the system of a node, and what would be erased with it."""
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
@@ -9,6 +9,7 @@ from provd.proxmox.read.risks import Risks
 
 
 def system(facts: Facts) -> Check | None:
+    """Check that provd could read from the running node what a rebuild would erase."""
     if facts.member is None:
         return None
     if not facts.member.online:
@@ -23,7 +24,7 @@ def system(facts: Facts) -> Check | None:
         return warning("system", message, advice="Run `provd cluster connect`.")
     if facts.risks is None:
         return None
-    if problem := _unread(facts, facts.risks):
+    if problem := _why_incomplete(facts, facts.risks):
         return unknown(
             "system",
             f"provd could not read what a rebuild of {facts.name} would erase: {problem}.",
@@ -34,6 +35,7 @@ def system(facts: Facts) -> Check | None:
 
 
 def stranger(facts: Facts) -> Check | None:
+    """Block the rebuild if the host runs a Proxmox system that provd does not know."""
     if not facts.stranger:
         return None
     return blocked(
@@ -45,7 +47,8 @@ def stranger(facts: Facts) -> Check | None:
     )
 
 
-def _unread(facts: Facts, risks: Risks | str) -> str:
+def _why_incomplete(facts: Facts, risks: Risks | str) -> str:
+    """Return why provd's view of the node's disks and guests is incomplete, or an empty text."""
     if isinstance(risks, str):
         return risks
     if facts.machine is None:
@@ -59,6 +62,7 @@ def _unread(facts: Facts, risks: Risks | str) -> str:
 
 
 def keys(facts: Facts) -> Check | None:
+    """Block the rebuild if it would erase key files of encrypted volumes that provd does not restore."""
     if not isinstance(facts.risks, Risks):
         return None
     if not facts.risks.keys:

@@ -1,4 +1,4 @@
-"""What the only node needs before it goes, because nothing else of its cluster is left then."""
+"""What the only node needs before its rebuild, because nothing else of its cluster is left then."""
 
 from contextlib import suppress
 from ipaddress import ip_address
@@ -14,6 +14,10 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def cluster(facts: Facts) -> Check | None:
+    """Check that provd can save and restore the cluster when it rebuilds the only node.
+
+    None if nothing blocks.
+    """
     name = "only node"
     if not facts.is_only_node or not facts.stop_request.restores_cluster:
         return None
@@ -33,22 +37,32 @@ def cluster(facts: Facts) -> Check | None:
     return None
 
 
-def _resting_servers(facts: Facts) -> list[Server]:
-    """Those that provd shuts down. In a larger cluster, that is mostly a router with its own network card."""
+def _servers_shut_down(facts: Facts) -> list[Server]:
+    """Return the running infrastructure guests that provd shuts down for their final backup.
+
+    In a larger cluster, that is mostly a router with its own NIC.
+    """
     guests = plan_guests(facts.stop_request, facts).sitting_out if facts.sit_out is not None else ()
     places = Places(facts.stop_request, facts)
     return [
-        it for one in guests if one.status == "running" for it in places.present_servers.of_guest(one.vmid)
+        server
+        for guest in guests
+        if guest.status == "running"
+        for server in places.present_servers.of_guest(guest.vmid)
     ]
 
 
 def resting_routers(facts: Facts) -> list[Server]:
-    return [one for one in _resting_servers(facts) if one.role is Role.GATEWAY]
+    """Return the routers among the guests that provd shuts down for their final backup."""
+    return [server for server in _servers_shut_down(facts) if server.role is Role.GATEWAY]
 
 
 def dhcp(facts: Facts) -> Check | None:
-    """provd cannot see which machine hands out leases. A router usually does, and some name servers do."""
-    if not (servers := [one for one in _resting_servers(facts) if one.role in NETWORK]):
+    """Warn if provd shuts down a router or DNS server that may be the DHCP server, which PXE boot needs.
+
+    provd cannot see which machine hands out leases. A router usually does, and some DNS servers do.
+    """
+    if not (servers := [server for server in _servers_shut_down(facts) if server.role in NETWORK]):
         return None
     names = listed(list(dict.fromkeys(map(str, servers))))
     if facts.is_move:
@@ -67,7 +81,11 @@ def dhcp(facts: Facts) -> Check | None:
 
 
 def way_to_provd(facts: Facts) -> Check | None:
-    """Behind a router that it has shut down, provd could not even start that again."""
+    """Check that provd can reach the host without a router that it shuts down for the rebuild.
+
+    It blocks if provd is outside the node's subnet, and warns if that is unknown. Behind that router, provd
+    could not even start it again.
+    """
     if not (routers := resting_routers(facts)):
         return None
     name, own = "way to provd", urlsplit(facts.public_url).hostname or ""

@@ -1,4 +1,4 @@
-"""Whether provd itself, or the way to it, is gone while a member restarts."""
+"""Whether provd itself, or the route to it, is down while a node reboots."""
 
 from collections.abc import Iterator
 
@@ -15,6 +15,7 @@ from provd.store import run_marker
 
 
 def _afterwards() -> str:
+    """Return the sentence that says how the operation continues after provd has stopped with its node."""
     waits = "it waits until you resume the operation."
     if not run_marker.CONTAINER.exists():
         return f"Afterwards {waits}"
@@ -23,7 +24,10 @@ def _afterwards() -> str:
 
 
 def unknown_place(facts: Facts) -> Check | None:
-    """Asks the owner before a member is erased, or its guests are stopped."""
+    """Return a blocking check if provd cannot tell whether it runs on this online node, and else None.
+
+    So the owner is asked before a node is erased, or its guests are stopped.
+    """
     if not facts.own_doubt or facts.member is None or not facts.member.online:
         return None
     return unknown(
@@ -34,10 +38,13 @@ def unknown_place(facts: Facts) -> Check | None:
 
 
 def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
-    """`own` is the guest in which provd runs."""
+    """Yield the checks that say whether a reboot of the node stops provd, or a router or DNS server it needs.
+
+    `own` is the guest in which provd runs.
+    """
     if runs_provd(facts.host):
         yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_afterwards()}")
-    elif own is not None and any(one.vmid == own.vmid for one in plan.shut_down):
+    elif own is not None and any(guest.vmid == own.vmid for guest in plan.shut_down):
         message = f"{facts.own_guest}, which is shut down. {facts.name} restarts and starts it without provd."
         yield warning("provd", f"{message} {_afterwards()}")
     elif facts.own_guest:
@@ -45,8 +52,8 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
     elif (plan.shut_down or plan.restarted) and (question := unknown_place(facts)) is not None:
         yield question
     servers = facts.servers().seeing(services=of_provd()).all if plan.shut_down else ()
-    needed = {one.vmid for one in servers if one.role in NETWORK}
-    if routers := [one.label for one in plan.shut_down if one.vmid in needed]:
+    needed = {server.vmid for server in servers if server.role in NETWORK}
+    if routers := [guest.label for guest in plan.shut_down if guest.vmid in needed]:
         yield warning(
             "way to provd",
             f"Your network, and so the way to provd, may depend on {listed(routers)}. {facts.name} "

@@ -1,4 +1,4 @@
-"""Whether the image is for the processor of the cluster's members."""
+"""Whether the image is for the processor architecture of the cluster's nodes."""
 
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.cluster import Survey
@@ -7,7 +7,10 @@ from provd.provisioning.preflight.facts import Facts
 
 
 def processor(facts: Facts) -> Check | None:
-    """Only reports a difference. It does not say that an image fits."""
+    """Block or warn if the image is for another processor architecture than the node or the cluster.
+
+    It only reports a difference, and never says that an image fits.
+    """
     ours = facts.image_processor
     if ours is None or facts.product is not Product.PVE or not isinstance(facts.survey, Survey):
         return None

@@ -13,6 +13,7 @@ def has_qdevice(facts: Facts) -> bool:
 
 
 def qdevice(facts: Facts) -> Check | None:
+    """Check that provd can connect the new system to the cluster's QDevice, and that one is still needed."""
     if (cluster := facts.cluster) is None:
         return None
     if not cluster.qdevice_votes:

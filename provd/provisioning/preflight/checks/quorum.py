@@ -9,12 +9,12 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def joining(facts: Facts) -> Check | None:
-    """Whether quorum holds from the moment the cluster lists the host until it votes."""
-    cluster, rest, member = facts.cluster, facts.rest, facts.member
+    """Check that quorum holds from the moment the cluster lists the joining host until it votes."""
+    cluster, rest, node = facts.cluster, facts.rest, facts.member
     if cluster is None or rest is None or not rest.nodes:
         return None
     name, offline = facts.name, listed(rest.offline)
-    new_votes = Membership(votes=member.votes if member else 1, keep_entry=facts.keep_entry).votes_to_join
+    new_votes = Membership(votes=node.votes if node else 1, keep_entry=facts.keep_entry).votes_to_join
     expected = rest.expected_votes + new_votes
     present = rest.votes_without(facts.others_away | facts.others_off)
     votes = f"{present} of {expected} votes present while it joins, {expected // 2 + 1} needed"

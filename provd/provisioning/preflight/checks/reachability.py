@@ -1,7 +1,7 @@
 """Whether provd can reach the new system before its old settings are back.
 
-The installer puts the address on one network card, without a VLAN tag or a bond, and creates only root.
-The first-boot script adds the tag and the bond. Network boot has to work without them.
+The installer puts the address on one NIC, without a VLAN tag or a bond, and creates only root. The first-boot
+script adds the tag and the bond. PXE boot has to work without them.
 """
 
 import re
@@ -21,12 +21,13 @@ from provd.provisioning.preflight.first_network import BRIDGE, keeps_guest_netwo
 
 UPLINK = "uplink"
 
-_CARD = re.compile(r"(en|eth|nic)\w+")
-"""The files can also call a card by an alternative name."""
+_NIC_NAME = re.compile(r"(en|eth|nic)\w+")
+"""Matches the usual names of NICs. The network files can also call a NIC by an alternative name."""
 _SSH_CLIENT = re.compile(r"etc/ssh/ssh_config(\.d/.*\.conf)?|root/\.ssh/config")
 
 
 def vlan(facts: Facts) -> Check | None:
+    """Check that the first boot can set up the VLAN tag of the management address, if that has one."""
     way = facts.way_to_switch
     if not way or not (tag := way[0].tag):
         return _unknown_tag(facts)
@@ -54,10 +55,10 @@ def vlan(facts: Facts) -> Check | None:
         message += ", as in its saved settings. provd could not read whether that is still right."
         return unknown("vlan", message, facts.restoration.unread, "Check again, or look at the node.")
     old = facts.restoration.newest
-    if old is not None and len(network.cards(old)) > 1 and not _has_cards(facts):
-        message += f", on the network card that boots. provd cannot tell whether that is {_cards(way)}."
+    if old is not None and len(network.cards(old)) > 1 and not _first_boot_has_nics(facts):
+        message += f", on the network card that boots. provd cannot tell whether that is {_nic_names(way)}."
         advice = f"Go on only if the port of {facts.host.mac} on the switch carries VLAN {tag}."
-        return unknown("vlan", message, f"the MAC address of {_cards(way)} is not known", advice)
+        return unknown("vlan", message, f"the MAC address of {_nic_names(way)} is not known", advice)
     if facts.is_in_new_network:
         message += (
             f". If {address.cidr.network} needs another tag, provd cannot reach the new system, and the "
@@ -67,10 +68,12 @@ def vlan(facts: Facts) -> Check | None:
 
 
 def _may_have_unread_tag(facts: Facts) -> bool:
+    """Whether the node is online, but provd could not read whether its management address has a VLAN tag."""
     return facts.is_online and bool(facts.restoration.unread) and not facts.install_facts.management_ports
 
 
 def _unknown_tag(facts: Facts) -> Check | None:
+    """Return the check `vlan` if provd cannot tell whether the host needs a VLAN tag, and else None."""
     old, way = facts.restoration.newest, facts.way_to_switch
     message = f"provd cannot tell whether {facts.name} needs a VLAN tag, and sets up none."
     advice = "Go on only if its port on the switch carries the management network without a tag."
@@ -78,8 +81,8 @@ def _unknown_tag(facts: Facts) -> Check | None:
         return unknown("vlan", message, facts.restoration.unread, advice)
     if old is not None:
         cards = network.cards(old).values()
-        if cards and way and not any(one.card in cards or _CARD.fullmatch(one.card) for one in way):
-            return unknown("vlan", message, f"no network card is known beneath {_cards(way)}", advice)
+        if cards and way and not any(link.card in cards or _NIC_NAME.fullmatch(link.card) for link in way):
+            return unknown("vlan", message, f"no network card is known beneath {_nic_names(way)}", advice)
         if not facts.uplinks and not network.addresses(old) and not network.management_uplinks(old, None):
             return warning("vlan", message, "its network files have no address", advice)
     elif facts.restoration.unread and not facts.is_online:
@@ -90,11 +93,14 @@ def _unknown_tag(facts: Facts) -> Check | None:
 
 
 def other_vlan(facts: Facts) -> Check | None:
-    """Restored files put an address that they do not have in place of the former one."""
+    """Block a new management address in another VLAN than the old one, if the network files are restored.
+
+    The restored files would have the new address in place of the former one, in the former VLAN.
+    """
     plan, wanted = facts.restoration.plan, facts.host.options.address
     if plan is None or not plan.has_network or wanted is None or wanted.cidr.ip not in facts.new_addresses:
         return None
-    before, after = ({one.tag for one in ways} for ways in (facts.former_uplinks, facts.uplinks))
+    before, after = ({link.tag for link in ways} for ways in (facts.former_uplinks, facts.uplinks))
     if not before or not after or before & after:
         return None
     return blocked(
@@ -106,7 +112,11 @@ def other_vlan(facts: Facts) -> Check | None:
 
 
 def guest_network(facts: Facts) -> Check | None:
-    """Without network files or a profile, the network of the first boot stays."""
+    """Block or warn if the new vmbr0 would connect guests to another NIC or VLAN than the old one.
+
+    Without network files or a profile, the network of the first boot stays. A host without a known network is
+    compared with another node.
+    """
     first, plan, wanted = facts.first_network, facts.restoration.plan, facts.host.options.address
     if first is None or first.tag is None or facts.profile.network or (plan is not None and plan.has_network):
         return None
@@ -125,12 +135,15 @@ def guest_network(facts: Facts) -> Check | None:
 
 
 def switch_needs(facts: Facts) -> str:
-    """What network boot needs of a port that has a tag or belongs to a group. provd cannot see the switch."""
+    """Return a sentence on what PXE boot needs of a switch port with a VLAN tag or a bond, or an empty text.
+
+    provd cannot see the switch.
+    """
     way, needs, ports = facts.way_to_switch, [], facts.install_facts.management_ports
     if facts.restoration.unread and len(ports) > max(len(way), 1):
         return f"{facts.name} only boots from the network if {listed(sorted(ports))} work without a bond."
     if not way or (
-        facts.boot_card and facts.boot_card not in {one.card for one in way} and _has_cards(facts)
+        facts.boot_card and facts.boot_card not in {link.card for link in way} and _first_boot_has_nics(facts)
     ):
         return ""
     if way[0].tag:
@@ -144,32 +157,36 @@ def switch_needs(facts: Facts) -> str:
     return f"{facts.name} only boots from the network if its port on the switch has {', and '.join(needs)}."
 
 
-def _has_cards(facts: Facts) -> bool:
-    """Whether the first boot moves the address to known cards, whichever the installer has used."""
+def _first_boot_has_nics(facts: Facts) -> bool:
+    """Whether the first boot moves the address to known NICs, whichever the installer has used."""
     return bool((first := facts.first_network) and first.cards)
 
 
 def _boot_advice(facts: Facts) -> str:
-    """A running node needs the owner's word instead, in the check `network-boot`."""
+    """Return the advice on what PXE boot needs of the switch port. Empty if nothing, or the node is online.
+
+    A running node needs the owner's confirmation instead, in the check `network-boot`.
+    """
     if facts.is_online or not (needs := switch_needs(facts)):
         return ""
     return f"{needs} Otherwise nothing is erased. {usb_stick(facts)}".strip()
 
 
 def uplink(facts: Facts) -> Check | None:
+    """Block if the installer would put the static address on a NIC that does not lead to its network."""
     old = facts.restoration.newest
-    untagged = frozenset(one for one in facts.uplinks if not one.tag and not one.is_wireless)
-    if old is None or isinstance(facts.plan, str) or not untagged or _has_cards(facts):
+    untagged = frozenset(link for link in facts.uplinks if not link.tag and not link.is_wireless)
+    if old is None or isinstance(facts.plan, str) or not untagged or _first_boot_has_nics(facts):
         return None
-    card, carriers = installer_card(facts, old), {one.card for one in untagged}
+    card, carriers = installer_card(facts, old), {link.card for link in untagged}
     for own in network.addresses(old):
         if facts.plan.address and own.network == facts.plan.address.cidr.network:
-            carriers |= {one.card for one in network.uplinks_to(old, own.ip) if not one.tag}
+            carriers |= {link.card for link in network.uplinks_to(old, own.ip) if not link.tag}
     if facts.plan.address and card and card not in carriers and carriers & {*network.cards(old).values()}:
         return blocked(
             UPLINK,
             f"The installer would put {facts.plan.address.cidr.ip} on {card}, but {facts.name} reaches that "
-            f"network through {_cards(untagged)}.",
+            f"network through {_nic_names(untagged)}.",
             advice="Name that network card as management_nic in its server type. Override this check only if "
             f"{card} is connected to the same network.",
         )
@@ -177,11 +194,15 @@ def uplink(facts: Facts) -> Check | None:
 
 
 def cable(facts: Facts) -> Check | None:
-    """A bridge without ports leads only to guests, such as a router that has the network cards."""
+    """Block if the old system reaches its management network only by Wi-Fi or a bridge without a NIC.
+
+    The installer needs a wired NIC. A bridge without ports leads only to guests, such as a router that has
+    the NICs.
+    """
     old, wanted = facts.restoration.newest, facts.host.options.address or facts.install_facts.address
-    if old is None or wanted is None or not all(one.is_wireless for one in facts.uplinks):
+    if old is None or wanted is None or not all(link.is_wireless for link in facts.uplinks):
         return None
-    if not any(wanted.cidr.ip in one.network for one in network.addresses(old)):
+    if not any(wanted.cidr.ip in own.network for own in network.addresses(old)):
         return None
     way = "Wi-Fi" if facts.uplinks else "a bridge without a network card"
     return blocked(
@@ -194,19 +215,25 @@ def cable(facts: Facts) -> Check | None:
 
 
 def bond(facts: Facts) -> Check | None:
+    """Warn that the new system sets up a bond at its first boot, if it does."""
     first = facts.first_network
     if first is None or first.bond_mode is None:
         return None
-    message = f"{facts.name} bonds {_cards(facts.way_to_switch)} ({first.bond_mode}) at its first boot."
+    message = f"{facts.name} bonds {_nic_names(facts.way_to_switch)} ({first.bond_mode}) at its first boot."
     return warning("bond", message, advice="" if first.tag else _boot_advice(facts))
 
 
 def ssh(facts: Facts) -> Check | None:
-    """The first-boot script opens provd's SSH port. Accounts and the client's settings come back later."""
+    """Check that SSH works on the new system if provd uses another user than root or another port than 22.
+
+    The first-boot script opens provd's SSH port. Accounts and the client's settings come back later.
+    """
     old, section = facts.restoration.newest, facts.ssh
     if old is None:
         return _port_of_peer(facts)
-    if section.user != "root" and any(one.startswith(f"{section.user}:") for one in old.lines("etc/passwd")):
+    if section.user != "root" and any(
+        line.startswith(f"{section.user}:") for line in old.lines("etc/passwd")
+    ):
         message = f"provd logs in as {section.user}, and a new system has only root."
         return impossible("ssh", message, advice="Let root log in with a key, and set ssh.user to root.")
     files = _with_port(old, section.port, _SSH_CLIENT) if section.port != 22 else []
@@ -221,6 +248,7 @@ def ssh(facts: Facts) -> Check | None:
 
 
 def _port_of_peer(facts: Facts) -> Check | None:
+    """Warn if another node accepts SSH only on a custom port, because the new system connects to port 22."""
     peer, port = facts.peer, facts.ssh.port
     if peer is None or peer.system is None or not _with_port(peer.system, port, SSHD_CONFIG):
         return None
@@ -235,10 +263,12 @@ def _port_of_peer(facts: Facts) -> Check | None:
 
 
 def _with_port(old: Settings, port: int, files: re.Pattern[str]) -> list[str]:
+    """Return the paths of the old system's files that match `files` and have the line `Port <port>`."""
     line = re.compile(rf"(?im)^\s*Port[\s=]+{port}\s*$")
     paths = (path for path in old.files if files.fullmatch(path))
     return sorted(f"/{path}" for path in paths if line.search(old.read(path)))
 
 
-def _cards(found: Iterable[Uplink]) -> str:
-    return listed(sorted({one.card for one in found}))
+def _nic_names(uplinks: Iterable[Uplink]) -> str:
+    """Return the names of the uplinks' NICs as a sorted list in words."""
+    return listed(sorted({link.card for link in uplinks}))

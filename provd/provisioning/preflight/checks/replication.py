@@ -1,4 +1,4 @@
-"""Whether provd can suspend the replication from and to a member for its rebuild."""
+"""Whether provd can suspend the replication from and to a node for its rebuild."""
 
 from provd.cluster.ok_to_stop import protected_volumes
 from provd.cluster.ok_to_stop.replication import deletion, jobs_of
@@ -8,6 +8,7 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def replication(facts: Facts) -> Check | None:
+    """Check that provd can suspend the node's replication jobs, which needs its SSH key and consent."""
     if facts.member is None:
         return None
     jobs = jobs_of(facts)
@@ -31,7 +32,10 @@ def replication(facts: Facts) -> Check | None:
 
 
 def copies(facts: Facts) -> Check | None:
-    """The gate only looks at nodes, but a machine keeps its disks when it leaves the cluster."""
+    """Block the rebuild of a host outside the cluster if that may erase protected volumes on its disks.
+
+    The ok-to-stop gate only checks nodes, but a machine keeps its disks when it leaves the cluster.
+    """
     released = facts.restoration.released_disks
     if facts.member is not None or (released and released == facts.disk_selection.names):
         return None

@@ -10,14 +10,14 @@ from provd.provisioning.preflight.facts import Facts
 
 
 def lists(facts: Facts) -> Forecast | None:
-    """None: provd knows no old system."""
+    """Return what a rebuild restores, changes, archives and loses, or None if no old system is known."""
     files = facts.restoration.forecast
     if files is None and facts.member is None:
         return None
     files = files or Forecast(
         lost=[Item("all settings and data on the system disk, which provd could not read")]
     )
-    installer = _of_installer(facts)
+    installer = _installer_forecast(facts)
     return Forecast(
         installer.comes_back + files.comes_back,
         installer.changes + files.changes,
@@ -26,31 +26,36 @@ def lists(facts: Facts) -> Forecast | None:
     )
 
 
-def _of_installer(facts: Facts) -> Forecast:
-    found, kept = Forecast(), ["the name"]
+def _installer_forecast(facts: Facts) -> Forecast:
+    """Return what the installation itself keeps, changes and loses: name, address, layout, node ID, keys."""
+    forecast, kept = Forecast(), ["the name"]
     before, after = facts.install_facts.address, facts.host.options.address or kept_address(facts)
     if before is not None and after is not None and before.cidr == after.cidr:
         kept.append(f"the address {after.cidr}")
     elif before is not None:
-        found.changes.append(
+        forecast.changes.append(
             Item(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
         )
     if (old := facts.host.layout) is not None and not isinstance(facts.plan, str):
         kept += layout.kept(old, facts.plan)
-        found.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
+        forecast.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
         if old.other_partitions:
-            found.lost.append(Item("other partitions of the system disks", old.other_partitions))
-    found.comes_back.append(Item(", ".join(kept)))
+            forecast.lost.append(Item("other partitions of the system disks", old.other_partitions))
+    forecast.comes_back.append(Item(", ".join(kept)))
     if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
-        found.comes_back.append(Item("node ID and votes"))
-    found.changes.append(
+        forecast.comes_back.append(Item("node ID and votes"))
+    forecast.changes.append(
         Item("new SSH keys for the host and for root, empty logs, and provd's root password", is_usual=True)
     )
-    return found
+    return forecast
 
 
 def settings(facts: Facts) -> Check | None:
-    found, restoration = lists(facts), facts.restoration
+    """Check which settings and data of the old system would be lost.
+
+    It blocks if guests or the cluster need them.
+    """
+    forecast, restoration = lists(facts), facts.restoration
     if restoration.unread and restoration.restore is not Restore.CLEAN:
         message = f"provd could not read the settings of {facts.name}, so they would be lost."
         return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")
@@ -63,7 +68,7 @@ def settings(facts: Facts) -> Check | None:
             message += f" It does not bring back the guests that it had then: {had}."
         advice = f"To get the settings back, run `provd host replace {facts.host.hostname}` instead."
         return warning("settings", message, advice=advice)
-    if found is None:
+    if forecast is None:
         return None
     advice = "Copy what you need to another disk."
     if restoration.unarchived:
@@ -73,14 +78,14 @@ def settings(facts: Facts) -> Check | None:
         advice += " provd restores more after `provd cluster connect`."
     elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
         advice += " The choice `everything` restores added packages, users and files."
-    if needed := [str(item) for item in (*found.lost, *found.archived) if item.breaks]:
+    if needed := [str(item) for item in (*forecast.lost, *forecast.archived) if item.breaks]:
         message = f"Guests or the cluster need what would be lost. {'. '.join(needed)}."
         return blocked("settings", message, advice=advice)
     sentences = [
         f"{words}: {titles}."
         for words, items in (
-            ("This will be lost", found.lost),
-            ("This is only kept in the archive", found.archived),
+            ("This will be lost", forecast.lost),
+            ("This is only kept in the archive", forecast.archived),
         )
         if (titles := "; ".join(dict.fromkeys(item.title for item in items if not item.is_usual)))
     ]
@@ -90,6 +95,7 @@ def settings(facts: Facts) -> Check | None:
 
 
 def script(facts: Facts) -> Check | None:
+    """Check that provd can read the script of the host's profile, if that has one."""
     if not facts.profile.script:
         return None
     if problem := facts.restoration.script_problem:

@@ -1,4 +1,4 @@
-"""What a rebuild of a member would affect: provd itself, HA maintenance and rules, backups."""
+"""What a rebuild of a node would affect: provd itself, HA maintenance and rules, backups."""
 
 from attrs import evolve
 
@@ -10,11 +10,14 @@ from provd.provisioning.preflight.facts import Facts, listed
 
 
 def own_guest(facts: Facts) -> Check | None:
-    """provd does not erase itself, whatever the operator forces."""
+    """Block the rebuild if provd runs in a guest on the host, unless that guest migrates first.
+
+    provd does not erase itself, whatever the operator forces.
+    """
     if not facts.own_guest:
         return None
     moving = guests(facts.stop_request, facts)
-    stays = any(one.vmid == facts.own_vmid for one in plan_guests(facts.stop_request, facts).sitting_out)
+    stays = any(guest.vmid == facts.own_vmid for guest in plan_guests(facts.stop_request, facts).sitting_out)
     if facts.drains and moving is not None and not moving.blocks and not stays:
         return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
     advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
@@ -24,6 +27,7 @@ def own_guest(facts: Facts) -> Check | None:
 
 
 def maintenance(facts: Facts) -> Check | None:
+    """Warn if the node is already in HA maintenance, and say whether provd ends that after the rebuild."""
     if (survey := facts.node_survey) is None or survey.ha_maintenance is None:
         return None
     if any(facts.is_this_host(node) for node in survey.ha_maintenance):
@@ -42,6 +46,7 @@ def maintenance(facts: Facts) -> Check | None:
 
 
 def backups(facts: Facts) -> Check | None:
+    """Block the rebuild if backups of guests on the system disk would be erased, or could not be listed."""
     count = facts.backups if facts.contents else facts.listed_backups
     if count is None:  # The check `system` says why.
         return None
@@ -58,11 +63,14 @@ def backups(facts: Facts) -> Check | None:
 
 
 def rules(facts: Facts) -> Check | None:
+    """Report the HA rules and groups that name the node, and that apply again after the rebuild."""
     if (survey := facts.node_survey) is None:
         return None
     if survey.ha_rules is None:
         return facts.unreadable("rules", "provd could not read the HA rules.", "ha_rules")
-    naming = [f"{one.kind} {one.id}" for one in survey.ha_rules if any(map(facts.is_this_host, one.nodes))]
+    naming = [
+        f"{rule.kind} {rule.id}" for rule in survey.ha_rules if any(map(facts.is_this_host, rule.nodes))
+    ]
     evidence = f"rules and groups in the cluster: {len(survey.ha_rules)}"
     if not naming:
         return ok("rules", f"No HA rule names {facts.name}.", evidence)

@@ -40,8 +40,10 @@ from provd.store.recovery import move, replace
 from provd.system.ssh import AuthRefused
 
 JOIN_TIME = timedelta(hours=4)
-"""The end of the temporary SSH key's lifetime, which is kept for the join. An operator has to confirm the
-machine before."""
+"""The last part of the temporary SSH key's lifetime, which is reserved for the join.
+
+An operator has to confirm the machine before it begins.
+"""
 
 HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
@@ -55,7 +57,11 @@ _MAY_HAVE_CLUSTER = (
 
 
 async def _confirm(context: Context) -> str:
-    """Anyone can have the host's MAC address, and the next steps let the machine into the cluster."""
+    """Wait until an operator confirms a new machine, unless it is known or new machines are trusted.
+
+    Anyone can have the host's MAC address, and the next steps let the machine into the cluster. Raises
+    `DeadlinePassed` when only `JOIN_TIME` is left of the temporary key's lifetime.
+    """
     fleet, host_id = context.fleet, context.host_id
     identity = fleet.store.read(lambda db: identities.get(db, host_id))
     if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
@@ -67,8 +73,8 @@ async def _confirm(context: Context) -> str:
             "the dashboard, or with `provd machine confirm`. A rebuild with `trust_first_machine` does "
             "not wait here",
         )
-    left = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
-    with trio.move_on_after(max(0.0, left.total_seconds())):
+    remaining = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
+    with trio.move_on_after(max(0.0, remaining.total_seconds())):
         await fleet.found(host_id, lambda db: identities.get(db, host_id).established or None)
         return "an operator has confirmed it"
     raise DeadlinePassed(
@@ -78,6 +84,10 @@ async def _confirm(context: Context) -> str:
 
 
 def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
+    """Return what gets the host into a cluster: by restoring it as its last node, creating it or joining it.
+
+    Raises `JoinFailed` if the host is no longer configured to join one.
+    """
     services = context.services
     if not services.access.joins(context.host):
         raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
@@ -86,7 +96,11 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
     return services[ClusterCreation] if services.access.creates(context.host) else services[ClusterJoin]
 
 
-async def _wait_for_turn(context: Context) -> None:
+async def _wait_to_join(context: Context) -> None:
+    """Wait for the lock that lets one host join at a time, and protect the host's disks from replication.
+
+    For a replaced node, or while replication is paused, it removes the jobs that would overwrite newer data.
+    """
     joiner = _joiner(context)
     await joiner.acquire_lock(context := await context.with_password())
     was_replaced = context.store.read(lambda db: replace.of_host(db, context.host_id))
@@ -97,6 +111,11 @@ async def _wait_for_turn(context: Context) -> None:
 
 
 async def _join(context: Context) -> None:
+    """Join the host to the cluster, or create or restore the cluster on it, within the join's deadline.
+
+    It marks the votes and the start of the guests as unfinished steps, and resolves those that waited for the
+    join.
+    """
     context = await context.with_password()
     joiner = _joiner(context)
     await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
@@ -111,7 +130,11 @@ async def _join(context: Context) -> None:
 
 
 async def _finish(context: Context) -> None:
-    """The host deletes what could undo its join, so the join must be recorded before."""
+    """Clean up on the host after its join, and plan the steps for the QDevice and HA maintenance if needed.
+
+    A join from an earlier attempt is verified first. The host deletes what could undo its join, so the join
+    must be recorded before.
+    """
     services = context.services
     if not context.has_done(JOIN.name):  # It has joined in an earlier attempt.
         await _verify_again(await context.with_password())
@@ -126,15 +149,18 @@ async def _finish(context: Context) -> None:
 
 
 async def _links(context: Context) -> Sequence[IPAddress]:
-    """The addresses that the operator has chosen for corosync, else those that the member had."""
+    """Return the corosync addresses that the operator has chosen, or else those that the node had before."""
     chosen = await context.services[HostProfiles].links(context, context.ssh)
-    with suppress(Incomplete):  # An earlier step has reported that the snapshot cannot be read.
+    with suppress(Incomplete):  # An earlier step has reported that the backup cannot be read.
         if not chosen and (plan := await restore_plan(context)) is not None:
             return plan.links(context.membership.links)
     return chosen
 
 
 async def _verify_again(context: Context) -> None:
+    """Raise `JoinFailed` if a host that joined in an earlier attempt is no longer a proper node of the
+    cluster.
+    """
     services, name = context.services, context.operation.hostname
     avoid = "" if is_first_node(context) else name
     cluster = await services.admin.cluster(context.password, avoid=avoid)
@@ -144,7 +170,7 @@ async def _verify_again(context: Context) -> None:
 
 @contextmanager
 def join_deadline(context: Context) -> Iterator[None]:
-    """A timeout names what provd saw last."""
+    """Limit the body to the deadline of the state `JOINING`. A timeout names what provd saw last."""
     try:
         with context.services[HostDeadlines].deadline(context.host_id, State.JOINING):
             yield
@@ -165,33 +191,41 @@ def cannot_be_added_again(db: Db, host_id: HostId) -> bool:
 
 
 def _has_begun(context: Context) -> bool:
-    """As far as the record knows. The copy that precedes the join lacks it, also after it has succeeded."""
+    """Whether the join has begun according to the log, or the host is the first node of its cluster.
+
+    The backup of provd that precedes the join lacks that record, also after the join has succeeded.
+    """
     return is_first_node(context) or was_added(context)
 
 
 async def _undo(context: Context) -> str:
-    hostname, left = context.operation.hostname, []
+    """Undo an incomplete join on the host and remove its entry from the cluster. Return what remains.
+
+    A host that has joined stays in the cluster.
+    """
+    hostname, remains = context.operation.hostname, []
     if context.has_done(JOIN.name):
         return f"{hostname} has joined, and stays in the cluster"
     if _has_begun(context) and (problem := await run_once(context, join.undo_command())):
-        left.append(
+        remains.append(
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
             f"/etc/corosync/authkey: {problem}"
         )
     if revival_of(context) is not None:
-        left.append(_MAY_HAVE_CLUSTER.format(host=hostname))
+        remains.append(_MAY_HAVE_CLUSTER.format(host=hostname))
     elif not is_first_node(context):
         # Only the host can show that an old record of a half-done join is still true.
-        may_have_joined = bool(left) and context.was_paused
-        left.append(
+        may_have_joined = bool(remains) and context.was_paused
+        remains.append(
             await context.services[ClusterJoin].remove_entry(context, may_have_joined=may_have_joined)
         )
-        # A recovery copy from before the join does not list the votes yet.
-        await (mark_votes_unfinished(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
-    return ". ".join(filter(None, left))
+        # A backup of provd from before the join does not list the votes yet.
+        await (mark_votes_unfinished(context) if remains[-1] else context.resolve(RESTORE_VOTES.name))
+    return ". ".join(filter(None, remains))
 
 
 def _if_skipped(context: Context) -> str:
+    """Return the manual clean-up advice for when the undo of the join is skipped. Empty if none is needed."""
     if context.has_done(JOIN.name) or is_first_node(context):
         return ""
     return (
@@ -201,7 +235,7 @@ def _if_skipped(context: Context) -> str:
 
 
 async def run_once(context: Context, command: str, ssh: HostSsh | None = None) -> str:
-    """Run a command of a clean-up on the new system. Returns why it failed."""
+    """Try a clean-up command once over SSH on the new system. Return why it failed, or an empty text."""
     try:
         with trio.fail_after(HOST_SECONDS):
             async with (ssh or context.ssh).open() as session:
@@ -212,6 +246,7 @@ async def run_once(context: Context, command: str, ssh: HostSsh | None = None) -
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence that says what a cancellation does to the host's membership in the cluster."""
     host = context.operation.hostname
     if context.has_done(JOIN.name):
         yield f"{host} stays in the cluster."
@@ -227,9 +262,11 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
 
 
-CONFIRM = Step(name="confirm", title="Verify the machine's identity", do=_confirm, when=lambda it: it.joins)
+CONFIRM = Step(
+    name="confirm", title="Verify the machine's identity", do=_confirm, when=lambda situation: situation.joins
+)
 WAIT_TO_JOIN = Step(
-    name="wait_to_join", title="Wait until the cluster is ready", do=_wait_for_turn, when=CONFIRM.when
+    name="wait_to_join", title="Wait until the cluster is ready", do=_wait_to_join, when=CONFIRM.when
 )
 JOIN = Step(
     name="join",

@@ -23,9 +23,10 @@ OFF_SECONDS = 600.0
 
 
 async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
-    """Check the backups, store a regular snapshot, and read it back. Returns its ID and its /etc/pve.
+    """Take a last configuration backup of the node with /etc/pve, and verify it by reading it back.
 
-    Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
+    It first checks the final backups of the guests. The configuration backup is a regular one. Returns its ID
+    and its /etc/pve. Raises `CannotInstall`, `ClusterFailed` and `ProfileFailed`.
     """
     await look_again(context)
     old_system, pinned = context.services[SystemReader], context.snapshot
@@ -37,6 +38,9 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     is_whole = pinned is None or pinned.operation_id == context.operation.id
 
     def write(change: Change) -> int:
+        """Store the new configuration backup and return its ID. One that this operation has pinned gets its
+        files.
+        """
         db = change.db
         new = config_backup.add(
             db, context.host_id, None, evolve(facts, half_restored=not is_whole), change.at
@@ -54,8 +58,8 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     if saved is None or any(cluster_changes(saved.files, cluster)):
         raise _not_saved(context, "provd cannot read its copy of /etc/pve back")
     guests = await context.services.admin.guests(context.password, avoid=context.avoided_node)
-    own = {one.vmid for one in guests if one.node == context.node}
-    if context.node not in saved.nodes or own - {one.vmid for one in saved.guests}:
+    own = {guest.vmid for guest in guests if guest.node == context.node}
+    if context.node not in saved.nodes or own - {guest.vmid for guest in saved.guests}:
         raise _not_saved(context, "provd's copy of /etc/pve lacks the node or one of its guests")
     await context.fleet.background_jobs.report(CONFIG_BACKUP_JOB, context.host.hostname)
     message = f"saved and verified its last settings, with {len(saved.files)} files of /etc/pve"
@@ -64,6 +68,7 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
 
 
 def _not_saved(context: Context, why: str) -> ProfileFailed:
+    """Return the error that says that the node keeps running, because its last settings were not saved."""
     return ProfileFailed(
         f"{context.node} keeps running, because its last settings were not saved: {why}.",
         advice=["Run `provd cluster check` and `provd doctor`, and try again."],
@@ -71,14 +76,18 @@ def _not_saved(context: Context, why: str) -> ProfileFailed:
 
 
 async def require_guests_off(context: Context) -> None:
-    """provd can have stopped since the gate. Raises `CannotInstall` and `ClusterFailed`."""
+    """Raise `CannotInstall` if a guest has started or arrived on the node since the ok-to-stop gate.
+
+    Discarded guests do not count. provd can have stopped since the gate. Also raises `ClusterFailed`.
+    """
     await look_again(context, opens_backups=False)
-    wanted = context.safeguards
+    safeguards = context.safeguards
     changed = [
-        one.label
-        for one in await context.services.admin.guests(context.password, avoid=context.avoided_node)
-        if one.node == context.node and one.vmid not in wanted.given_up
-        if one.status == "running" or (wanted.stayed is not None and one.vmid not in wanted.stayed)
+        guest.label
+        for guest in await context.services.admin.guests(context.password, avoid=context.avoided_node)
+        if guest.node == context.node and guest.vmid not in safeguards.given_up
+        if guest.status == "running"
+        or (safeguards.stayed is not None and guest.vmid not in safeguards.stayed)
     ]
     if changed:
         raise CannotInstall(

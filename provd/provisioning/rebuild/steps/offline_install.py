@@ -1,7 +1,7 @@
-"""Lets a system that the owner has installed do without the internet, wherever its router is.
+"""Lets a manual installation do without the internet, wherever its router is.
 
-Its downloads move behind its guests, and are then tried anyway: a local mirror needs no name server, and
-many nodes need no package. `operations/late_downloads.py` finishes those that have failed.
+Its downloads move behind the start of its guests, and are then tried anyway: a local mirror needs no DNS
+server, and many nodes need no package. `recovery/repair/late_downloads.py` finishes those that have failed.
 """
 
 from functools import partial
@@ -15,25 +15,30 @@ from provd.provisioning.rebuild.steps import restore, set_up, start_servers
 
 DOWNLOADS = frozenset({*start_servers.DOWNLOAD, set_up.PROFILE.name, set_up.FINISH_PROFILE.name})
 NEED_PACKAGES = DOWNLOADS | {
-    one.name for one in (set_up.DATA_DISKS, restore.SERVICES, restore.COMPARE, steps.WAIT_FOR_CEPH)
+    step.name for step in (set_up.DATA_DISKS, restore.SERVICES, restore.COMPARE, steps.WAIT_FOR_CEPH)
 }
 
 
-async def _look(context: Context) -> str:
+async def _check_internet(context: Context) -> str:
+    """Check whether the host resolves the package repositories, and postpone its downloads if it does not."""
     if await start_servers.put_guests_first(context):
         return "it does not, so its packages come last"
     return "its name server knows the package repositories"
 
 
 async def _catch_up(context: Context) -> None:
+    """Plan the postponed download steps, and a wait for the internet if no repository answers yet."""
     if not await uplink.reaches_repository(context.run):
         await context.mark_unfinished(AWAIT.name, "Its downloads began without the internet.")
         await context.include(AWAIT.name)
     await context.fleet.change(partial(start_servers.plan_the_rest, context, CATCH_UP.name))
 
 
-async def _await(context: Context) -> str:
-    """The router can have come back since the downloads have failed."""
+async def _defer_failed_downloads(context: Context) -> str:
+    """Leave the step unfinished if downloads have failed for lack of internet, so that provd retries them.
+
+    The router can have come back since the downloads have failed.
+    """
     was_offline = context.has_done(CATCH_UP.name) and context.has_unfinished(AWAIT.name)
     if not any(map(context.has_unfinished, DOWNLOADS)) or (
         not was_offline and await uplink.reaches_repository(context.run)
@@ -46,12 +51,12 @@ async def _await(context: Context) -> str:
     raise context.incomplete(Event.OPERATION_WAITS, message)
 
 
-LOOK = Step(name="look_for_internet", title="Check whether it reaches the internet", do=_look)
+LOOK = Step(name="look_for_internet", title="Check whether it reaches the internet", do=_check_internet)
 CATCH_UP = Step(
     name=uplink.CATCH_UP,
     title="Plan the postponed downloads",
     do=_catch_up,
-    when=lambda it: uplink.CATCH_UP in it.owed,
+    when=lambda situation: uplink.CATCH_UP in situation.owed,
     restores=True,
 )
-AWAIT = Step(name=uplink.AWAIT_INTERNET, title="Finish what needs the internet", do=_await)
+AWAIT = Step(name=uplink.AWAIT_INTERNET, title="Finish what needs the internet", do=_defer_failed_downloads)

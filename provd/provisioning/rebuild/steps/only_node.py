@@ -1,4 +1,7 @@
-"""Lets the only node go for its rebuild. It has no cluster to leave, and `last_node.py` brings it back."""
+"""Releases the only node for its rebuild.
+
+It has no cluster to leave, and `cluster/last_node` brings it back.
+"""
 
 from collections.abc import Iterator
 
@@ -28,9 +31,11 @@ from provd.system.polling import Pauses
 
 
 async def _release(context: Context) -> None:
+    """Wait until the only node is ok to stop, save its cluster's configuration, and offer the installer."""
     services, host, revival = context.services, context.host, None
 
     async def save() -> None:
+        """Repeat the last checks and back up /etc/pve. Raises `CannotInstall` if another node has joined."""
         nonlocal revival
         await services[LastCheck].run(context)
         saved_id, saved = await save_last_state(context)
@@ -39,6 +44,7 @@ async def _release(context: Context) -> None:
         revival = Revival(cluster=saved.name, snapshot_id=saved_id, others={})
 
     def begin(change: Change) -> None:
+        """Record that the node has left, and offer the installer."""
         _record(context, change.db, Stage.LEFT, revival)
         offer_installer(services, change, host, context.operation)
 
@@ -47,16 +53,22 @@ async def _release(context: Context) -> None:
 
 
 def _record(context: Context, db: Db, stage: Stage, revival: Revival | None) -> None:
+    """Save the stage of the node's departure, and record the cluster to restore in its pinned backup."""
     departures.set_stage(db, context.operation.id, stage)
     pinned = config_backup.pinned(db, context.host_id)
     assert pinned is not None, "a rebuild pins one when it starts"
     config_backup.set_facts(db, pinned.id, evolve(pinned.facts, revival=revival))
 
 
-async def _restart(context: Context) -> None:
-    """It ends when the old system is down, because the next steps take its answer for a failed boot."""
+async def _reboot(context: Context) -> None:
+    """Reboot the only node into PXE boot if its old system still runs, and wait until that is down.
+
+    The next steps would take an answer of the old system for a failed boot. The guests must be off. Raises
+    `DeadlinePassed` after `OFF_SECONDS`.
+    """
 
     async def still_runs() -> bool:
+        """Whether the host has not PXE booted yet, and its old system still answers."""
         return context.host.state is State.PXE_READY and await old_system_runs(context)
 
     if not await still_runs():
@@ -73,13 +85,16 @@ async def _restart(context: Context) -> None:
 
 
 async def _undo(context: Context) -> None:
-    """An old system that runs is still the whole cluster, so the earlier steps can be undone on it."""
+    """Record that the node has not left after all, if its old system still runs and was not overwritten.
+
+    That system is still the whole cluster, so the earlier steps can be undone on it.
+    """
     if context.has_left and context.host.state not in ANSWERED and await old_system_runs(context):
         await context.fleet.change(lambda change: _record(context, change.db, Stage.ASKED, None))
 
 
 def way_on(context: Context) -> Iterator[str]:
-    """After a failure or a cancellation."""
+    """Yield the advice on how to continue after the rebuild of the only node has failed or was cancelled."""
     name = context.operation.hostname
     if context.host.state in ANSWERED and not context.has_done("join"):
         yield (
@@ -101,6 +116,4 @@ RELEASE = Step(
     undo=Undo(_undo, 30, is_harmless=True),
     on_cancel=way_on,
 )
-RESTART = Step(
-    name="restart_only_node", title="Restart", do=_restart, is_irreversible=True, when=RELEASE.when
-)
+RESTART = Step(name="restart_only_node", title="Restart", do=_reboot, is_irreversible=True, when=RELEASE.when)

@@ -10,9 +10,11 @@ from provd.provisioning.preflight.last_check import LastCheck
 
 
 async def _release_for_rebuild(context: Context) -> None:
+    """Wait until the node is ok to stop and passes the last checks, and then offer it the installer."""
     services, host = context.services, context.host
 
     async def also(context: Context) -> None:
+        """Check again that the node can be installed, and that its guests' final backups are still valid."""
         await services[LastCheck].run(context)
         await look_again(context)
 

@@ -1,4 +1,4 @@
-"""Gives a new system the files of the host's snapshot, and verifies the result."""
+"""Gives a new system the files of the host's configuration backup, and verifies the result."""
 
 import json
 from collections.abc import Awaitable, Callable
@@ -32,18 +32,33 @@ SETTLE_SECONDS = (2, 8, 20)
 NOTHING = "no files were saved"
 
 
-def _has_snapshot(it: Situation) -> bool:
-    """Only the identity of a host that joins is verified, and the files have secrets."""
-    return it.joins and (it.is_member or it.pinned)
+def _has_config_backup(situation: Situation) -> bool:
+    """Whether the host joins a cluster, and has a configuration backup to restore: as a node, or a pinned
+    one.
+
+    Only the identity of a host that joins is verified, and the files have secrets.
+    """
+    return situation.joins and (situation.is_member or situation.pinned)
 
 
 def part_title(name: str) -> str:
-    """Under this title, the step with that name saves its result among those of the profile."""
+    """Return the title under which the restore step `name` saves its result among those of the profile."""
     return f"old {name.removeprefix('restore_')}"
 
 
-def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str) -> Step:
+def _restore_step(
+    part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str
+) -> Step:
+    """Build the step that restores one `part` of the configuration backup by running `action` on the host.
+
+    `seconds` is its time limit, and `advice` is shown if it fails.
+    """
+
     async def do(context: Context) -> str:
+        """Restore this part on the host.
+
+        A running node's network is only checked if the cluster depends on it.
+        """
         plan = await restore_plan(context)
         if plan is None or not plan.old.source:
             return NOTHING
@@ -56,10 +71,13 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         )
         return await run_profile_steps(context, context.run, [step])
 
-    def when(it: Situation) -> bool:
-        # A clean system still gets the card names that its profile uses.
-        is_wanted = it.options.restore is not Restore.CLEAN or action is actions.restore_network
-        return _has_snapshot(it) and is_wanted
+    def when(situation: Situation) -> bool:
+        """Whether the operation needs this restore step: there is a backup, and the owner wants this part of
+        it.
+        """
+        # A clean system still gets the NIC names that its profile uses.
+        is_wanted = situation.options.restore is not Restore.CLEAN or action is actions.restore_network
+        return _has_config_backup(situation) and is_wanted
 
     return Step(
         name=f"restore_{part}",
@@ -72,6 +90,7 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
 
 
 async def _apply_sdn(context: Context) -> str:
+    """Apply the cluster's SDN configuration on the new node, if there is one."""
     with trio.move_on_after(ANSWER_SECONDS):  # The step below reports a host that does not answer.
         if not await actions.has_sdn(context.run):
             return "the cluster has none"
@@ -81,44 +100,53 @@ async def _apply_sdn(context: Context) -> str:
 
 
 async def _compare(context: Context) -> str:
-    snapshot, plan = context.snapshot, await restore_plan(context)
-    if snapshot is None or plan is None:
+    """Compare the new system with the configuration backup, and record what has not come back.
+
+    It repeats the comparison while links, storages or units may still be starting. Raises `Incomplete` if
+    differences remain.
+    """
+    backup, plan = context.snapshot, await restore_plan(context)
+    if backup is None or plan is None:
         return NOTHING
     if not plan.old.source:
         return "an earlier release of provd saved the files, so only the mounts were restored"
     for pause in (0, *SETTLE_SECONDS):
         await trio.sleep(pause)
-        found, release = await _differences(context, plan)
-        if not found.keys() & SETTLING:
+        missing, release = await _differences(context, plan)
+        if not missing.keys() & SETTLING:
             break
     result, level = "the new system has all that was to come back", Level.INFO
-    if found:
-        listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in found.items())
+    if missing:
+        listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in missing.items())
         result, level = f"the new system differs from the old one in {listed}", Level.WARNING
 
-    announced = await _announced(context, snapshot, plan, release)
+    announced = await _announced_losses(context, backup, plan, release)
 
     def write(change: Change) -> None:
-        config_backup.set_missing(change.db, snapshot.id, json.dumps(found))
+        """Save the differences with the configuration backup, and log them and the announced losses."""
+        config_backup.set_missing(change.db, backup.id, json.dumps(missing))
         for line in announced:
             change.note(context.activity(Event.SETTINGS_MISSING, line))
         change.note(context.activity(Event.SETTINGS_MISSING, result, level))
 
     await context.fleet.change(write)
-    if found:
+    if missing:
         raise Incomplete(result)
     return result
 
 
-async def _announced(context: Context, snapshot: ConfigBackup, plan: Plan, release: str) -> list[str]:
-    """What was not to come back. The archive is that of the operation that took the snapshot."""
-    taken_by, read = snapshot.operation_id, context.store.read
+async def _announced_losses(context: Context, backup: ConfigBackup, plan: Plan, release: str) -> list[str]:
+    """Return log lines about what was never meant to come back: what is archived, not restored or lost.
+
+    The archive is that of the operation that took the configuration backup.
+    """
+    taken_by, read = backup.operation_id, context.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
-    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
+    preview = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
     titles = {
-        f"not restored, but in the archive (`provd host files {context.host.hostname}`)": lists.archived,
-        "not restored": lists.saved,
-        "lost, as announced": lists.lost,
+        f"not restored, but in the archive (`provd host files {context.host.hostname}`)": preview.archived,
+        "not restored": preview.saved,
+        "lost, as announced": preview.lost,
     }
     return [
         f"{title}: {listed}"
@@ -128,7 +156,10 @@ async def _announced(context: Context, snapshot: ConfigBackup, plan: Plan, relea
 
 
 async def _differences(context: Context, plan: Plan) -> tuple[Differences, str]:
-    """Also returns the release of the new system."""
+    """Read the new system, and return how it differs from the restore plan, and its release.
+
+    Raises `Incomplete` if it cannot be read.
+    """
     try:
         with trio.fail_after(READ_SECONDS):
             new = await read_settings(context.run, Detail.RESTORED)
@@ -141,16 +172,16 @@ async def _differences(context: Context, plan: Plan) -> tuple[Differences, str]:
 _IN_ARCHIVE = "The page of the rebuild has an archive with the old files"
 
 # Packages come first: the network may need them, and they must not overwrite restored files.
-PACKAGES = _step("packages", actions.restore_packages, 1800, "Check `apt update` on the host")
-FILES = _step("files", actions.restore_files, 900, _IN_ARCHIVE)
-NETWORK = _step("network", actions.restore_network, 600, _IN_ARCHIVE)
-SERVICES = _step("services", actions.restore_services, 600, _IN_ARCHIVE)
-SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda it: it.joins)
+PACKAGES = _restore_step("packages", actions.restore_packages, 1800, "Check `apt update` on the host")
+FILES = _restore_step("files", actions.restore_files, 900, _IN_ARCHIVE)
+NETWORK = _restore_step("network", actions.restore_network, 600, _IN_ARCHIVE)
+SERVICES = _restore_step("services", actions.restore_services, 600, _IN_ARCHIVE)
+SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda situation: situation.joins)
 COMPARE = Step(
     name="compare",
     title="Compare with the old system",
     do=_compare,
-    when=_has_snapshot,
+    when=_has_config_backup,
     keeps_login=True,
     restores=True,
 )

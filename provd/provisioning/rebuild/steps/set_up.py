@@ -1,4 +1,7 @@
-"""Sets up a system as its profile and its snapshot describe. Each step changes only what differs."""
+"""Sets up a system as its profile and its configuration backup describe.
+
+Each step changes only what differs.
+"""
 
 from functools import partial
 
@@ -29,7 +32,7 @@ from provd.store import images
 
 ANSWER_SECONDS = 60.0
 BOOT_CHECK_SECONDS = 1800.0
-"""It may have to build the initrd of each kernel."""
+"""Time limit for checking the next boot, which may have to build the initrd of each kernel."""
 
 RESTART_WANTED = """\
 [ ! -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ] || echo yes
@@ -37,18 +40,23 @@ RESTART_WANTED = """\
 
 
 async def _log_in(context: Context) -> None:
-    """The time limits of the following steps begin when the host answers."""
+    """Wait until the host answers over SSH. For a new system, that marks its image as proven, except in a
+    test.
+
+    The time limits of the following steps begin when the host answers.
+    """
     if context.has_temporary_key:
         with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
             await context.run("true")
         if not context.host.is_test:  # A test has more to verify.
             await context.store.write(lambda db: images.set_proven(db, context.operation.id))
     else:
-        await context.services.admin.cluster(None)  # This finds the member's address.
+        await context.services.admin.cluster(None)  # This finds the node's address.
         await _ask_node(context, "true")
 
 
 async def _ask_node(context: Context, command: str) -> str:
+    """Run a command on the host over SSH and return its output. Raises `DeadlinePassed` after a minute."""
     with trio.move_on_after(ANSWER_SECONDS):
         return await output_of(context.run, command)
     raise DeadlinePassed(
@@ -58,16 +66,23 @@ async def _ask_node(context: Context, command: str) -> str:
 
 
 async def cluster_needs_network(context: Context) -> bool:
-    """HA resets nodes without quorum after a minute, but a wrong network is only undone after 90 s."""
+    """Whether the node's network must not be changed, because quorum needs its vote or it runs HA services.
+
+    HA resets nodes without quorum after a minute, but a wrong network is only undone after 90 s.
+    """
     admin = context.services.admin
-    # A single member keeps its quorum, and there is no other one to ask.
+    # A single node keeps its quorum, and there is no other one to ask.
     return len((await admin.cluster(None)).nodes) > 1 and (
         not await context.services[Gate].has_vote_to_spare(context)
         or bool(await admin.services_on(context.node, None))
     )
 
 
-async def _network(context: Context) -> str:
+async def _set_up_network(context: Context) -> str:
+    """Set up the network of the host's profile.
+
+    On a running node that the cluster depends on, only check it.
+    """
     interfaces = context.services[HostProfiles].of(context.host).network
     if interfaces is None:
         return "its profile has none"
@@ -77,21 +92,29 @@ async def _network(context: Context) -> str:
     return await run_profile_steps(context, context.run, [step])
 
 
-async def _data_disks(context: Context) -> str:
+async def _import_data_disks(context: Context) -> str:
+    """Import the old system's ZFS data pools, and restore its mounts."""
     plan = await restore_plan(context)
     step = profile_steps.data_disks_step(plan, uplink.awaited_mounts(context))
     return await run_profile_steps(context, context.run, [step])
 
 
 def _needs_free_repository(context: Context) -> bool:
-    """A running or restored system keeps its repositories, because the owner may have subscribed since."""
-    services, host, snapshot = context.services, context.host, context.snapshot
-    restores = snapshot is not None and snapshot.has_archive and snapshot.facts.restore is not Restore.CLEAN
-    is_new_member = context.has_temporary_key and services.access.joins(host) and not restores
-    return is_new_member and services[SystemReader].needs_free_repository(host)
+    """Whether the host is a newly installed node that must be switched to the no-subscription repository.
+
+    A running or restored system keeps its repositories, because the owner may have subscribed since.
+    """
+    services, host, backup = context.services, context.host, context.snapshot
+    restores = backup is not None and backup.has_archive and backup.facts.restore is not Restore.CLEAN
+    is_new_node = context.has_temporary_key and services.access.joins(host) and not restores
+    return is_new_node and services[SystemReader].needs_free_repository(host)
 
 
-async def _profile(state: State, context: Context) -> str:
+async def _apply_profile(state: State, context: Context) -> str:
+    """Apply those parts of the host's profile that belong to `state`: before or after the join.
+
+    Parts that download are left out while the downloads are postponed.
+    """
     profile = context.services[HostProfiles].of(context.host)
     steps = list(profile_steps.steps_of(profile))
     if any(step.downloads and step.state is state for step in steps) and await uplink.downloads_wait(context):
@@ -104,7 +127,10 @@ async def _profile(state: State, context: Context) -> str:
 
 
 async def _free_repository(context: Context) -> str:
-    """A failure ends the operation, because no repair would repeat this step."""
+    """Switch the host to the no-subscription repository.
+
+    A failure raises `ProfileFailed` and ends the operation, because no repair would repeat this step.
+    """
     step = profile_steps.free_repository_step()
     try:
         return await run_profile_steps(context, context.run, [step])
@@ -112,30 +138,39 @@ async def _free_repository(context: Context) -> str:
         raise ProfileFailed(f"{str(exc).rstrip('.')}. {step.advice}") from exc
 
 
-async def _secure_cards(context: Context) -> None:
+async def _secure_nics(context: Context) -> None:
+    """Make sure that the host's NICs keep their drivers and names after a reboot, and log what was undone."""
     if taken_back := await keep_nic_drivers(context.run):
         await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
     await pin_nic_names(context.run)
 
 
-async def _restart(context: Context) -> None:
+async def _reboot_if_needed(context: Context) -> None:
+    """Secure the NIC drivers and names, and reboot the new system if a package or setting needs it."""
     with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):
-        await _secure_cards(context)
+        await _secure_nics(context)
         await first_boot.restart_if_needed(context, context.ssh)
 
 
 async def _boot_obstacles(context: Context) -> str:
-    """It first secures the network cards, because a power cut restarts the member without any check."""
+    """Check the node's next boot, and return what would keep it from coming back. Empty if nothing would.
+
+    It first secures the NICs, because a power cut reboots the node without any check.
+    """
     try:
         with trio.fail_after(BOOT_CHECK_SECONDS):
-            await _secure_cards(context)
+            await _secure_nics(context)
             checks = check_next_boot(context.node, await read_next_boot(context.run))
     except (ClusterFailed, ProfileFailed, trio.TooSlowError) as exc:
         return f"provd could not prepare its next boot: {str(exc) or 'it took too long'}."
-    return " ".join(f"{one.message} {one.advice}".strip() for one in checks if one.blocks)
+    return " ".join(f"{check.message} {check.advice}".strip() for check in checks if check.blocks)
 
 
 async def _check_restart(context: Context) -> str:
+    """Tell the owner if the node needs a reboot, after checking its next boot. It does not reboot it.
+
+    Raises `Incomplete` if a reboot is needed, but not safe.
+    """
     if not await _ask_node(context, shell(RESTART_WANTED)):
         return "none is needed"
     node = context.node
@@ -152,16 +187,16 @@ async def _check_restart(context: Context) -> str:
 
 LOG_IN = Step(name="log_in", title="Log in over SSH", do=_log_in)
 # These are always planned, because the operator can change the profile while the machine is installed.
-NETWORK = Step(name="network", title="Set up the network", do=_network)
+NETWORK = Step(name="network", title="Set up the network", do=_set_up_network)
 DATA_DISKS = Step(
-    name="data_disks", title="Import its data disks", do=_data_disks, keeps_login=True, restores=True
+    name="data_disks", title="Import its data disks", do=_import_data_disks, keeps_login=True, restores=True
 )
-PROFILE = Step(name="profile", title="Apply the profile", do=partial(_profile, State.FIRST_BOOT))
+PROFILE = Step(name="profile", title="Apply the profile", do=partial(_apply_profile, State.FIRST_BOOT))
 FINISH_PROFILE = Step(
     name="finish_profile",
     title="Finish the profile",
-    do=partial(_profile, State.JOINING),
+    do=partial(_apply_profile, State.JOINING),
 )
 FREE_REPOSITORY = Step(name="free_repository", title="Change only its repository", do=_free_repository)
-RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_restart)
+RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_reboot_if_needed)
 CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)

@@ -1,7 +1,7 @@
-"""Starts the servers among the guests of a replaced member before the steps that need them.
+"""Starts the infrastructure guests of a replaced node before the steps that need them.
 
 A guest can only start after the join, so those steps move behind it, and then work as in a repair. Only
-the servers of the network start before apt, because the others may need a package.
+routers and DNS servers start before apt, because the others may need a package.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -34,8 +34,8 @@ from provd.store.host_os import profile_steps
 from provd.store.recovery import replace
 
 
-def _names(*some: Step) -> tuple[str, ...]:
-    return tuple(one.name for one in some)
+def _names(*listed_steps: Step) -> tuple[str, ...]:
+    return tuple(step.name for step in listed_steps)
 
 
 DOWNLOAD = _names(restore.PACKAGES, match_versions.MATCH_VERSIONS, ceph.START_CEPH, qdevice.CONNECT_QDEVICE)
@@ -49,11 +49,14 @@ _LATE = (
     uplink.START_SERVERS,
     *_CLIENTS,
 )
-"""The steps that can follow the servers of the network, in that order."""
+"""The steps that can follow the start of routers and DNS servers, in that order."""
 
 
 def _must_finish_apt(context: Context, name: str) -> bool:
-    """A system must not restart or join before provd has seen the end of an update that has begun."""
+    """Whether `name` is the step that updates a new system's packages, and has begun but not finished.
+
+    It cannot be postponed: a system must not reboot or join before provd has seen the end of that update.
+    """
     return (
         name == match_versions.MATCH_VERSIONS.name
         and context.has_temporary_key
@@ -62,28 +65,41 @@ def _must_finish_apt(context: Context, name: str) -> bool:
 
 
 async def _postpone(context: Context) -> str:
+    """Move the steps that need the host's stopped infrastructure guests behind the start of those guests.
+
+    Downloads only move if the host is cut off from the internet without them.
+    """
     if not (servers := uplink.dead_servers(context)):
         return "none of its guests is a server"
     if context.has_unfinished(unfinished_steps.BRING_BACK):
-        await context.fleet.change(lambda it: uplink.mark_servers_unfinished(it.db, context.host_id, servers))
+        await context.fleet.change(
+            lambda change: uplink.mark_servers_unfinished(change.db, context.host_id, servers)
+        )
     reason, wanted = await uplink.why_cut_off(context), {uplink.START_SERVERS}
     if reason:
         wanted |= {name for name in DOWNLOAD if not _must_finish_apt(context, name)}
-    if reason or any(one.role not in NETWORK for one in servers):
+    if reason or any(server.role not in NETWORK for server in servers):
         wanted |= set(_CLIENTS)
     names = [name for name in _LATE if name in wanted]
-    await context.fleet.change(lambda it: steps.move(it.db, context.operation.id, names, START_NETWORK.name))
+    await context.fleet.change(
+        lambda change: steps.move(change.db, context.operation.id, names, START_NETWORK.name)
+    )
     return f"{reason}, so its packages come after the join" if reason else "its packages need none of them"
 
 
 async def put_guests_first(context: Context) -> bool:
-    """Without the internet, no guest waits for the timeouts of apt. Returns whether it is missing."""
+    """Postpone the downloads until the guests have started, if the host has no working DNS.
+
+    Returns whether it did. So no guest waits for the timeouts of apt. It only applies to an operation that
+    plans to wait for the internet.
+    """
     if not context.plans(uplink.AWAIT_INTERNET) or await uplink.resolves(context):
         return False
     late = (*DOWNLOAD, restore.COMPARE.name, ceph.WAIT_FOR_CEPH.name)
     names = [name for name in late if not _must_finish_apt(context, name)]
 
     def write(change: Change) -> None:
+        """Mark the downloads as unfinished, and move their steps behind the step that catches up on them."""
         unfinished_steps.put(change.db, context.host_id, uplink.CATCH_UP, "Its downloads were postponed.")
         steps.include(change.db, context.operation.id, uplink.CATCH_UP)
         steps.move(change.db, context.operation.id, names, uplink.CATCH_UP)
@@ -93,7 +109,10 @@ async def put_guests_first(context: Context) -> bool:
 
 
 def plan_the_rest(context: Context, after: str, change: Change) -> None:
-    """Take each step that the replacement has postponed or failed at, also in a retry or a repair."""
+    """Plan the postponed, failed and unfinished set-up steps of the host right behind the step `after`.
+
+    This also applies in a retry or a repair of the replacement.
+    """
     db, host_id, operation_id = change.db, context.host_id, context.operation.id
     installation = steps.last_planned(db, host_id, *boot_steps.NEW_SYSTEM_STEPS) or operation_id
     wanted = {row.name for row in steps.of(db, installation)}
@@ -101,7 +120,7 @@ def plan_the_rest(context: Context, after: str, change: Change) -> None:
         db, host_id
     )
     due |= {row.name for row in steps.not_done(db, operation_id)}
-    if any(one.role in NETWORK for one in uplink.servers_of(db, host_id)):
+    if any(server.role in NETWORK for server in uplink.servers_of(db, host_id)):
         due.add(set_up.PROFILE.name)  # It may have left out its downloads.
     if after == uplink.CATCH_UP:
         due |= {set_up.PROFILE.name, set_up.FINISH_PROFILE.name}
@@ -115,10 +134,14 @@ def plan_the_rest(context: Context, after: str, change: Change) -> None:
 
 
 async def _start_network(context: Context) -> str:
+    """Start the host's router and DNS server guests, and plan the steps that have waited for them.
+
+    Raises `Incomplete` if one does not run and the host is still cut off.
+    """
     if not (servers := uplink.dead_servers(context)):
         return "there are none"
     await context.fleet.change(partial(plan_the_rest, context, START_NETWORK.name))
-    vmids = {one.vmid for one in servers if one.role in NETWORK}
+    vmids = {server.vmid for server in servers if server.role in NETWORK}
     if running := await _bring_up(context, vmids):
         await uplink.wait_for_uplink(context)
     await put_guests_first(context)
@@ -129,65 +152,87 @@ async def _start_network(context: Context) -> str:
 
 
 async def _start_others(context: Context) -> str:
+    """Start the host's infrastructure guests other than routers and DNS servers."""
     servers = uplink.dead_servers(context)
-    return _result(await _bring_up(context, {one.vmid for one in servers if one.role not in NETWORK}))
+    return _result(
+        await _bring_up(context, {server.vmid for server in servers if server.role not in NETWORK})
+    )
 
 
 def _result(running: Collection[int]) -> str:
+    """Return the step's result text, which lists the IDs of the guests that run."""
     return (
         f"these guests run: {', '.join(map(str, sorted(running)))}" if running else "provd has none to start"
     )
 
 
 async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
-    """Those that the plan has promised, after the ones that they need. Returns those that run."""
+    """Restore and start those of `vmids` that the plan has promised, after the guests that they need.
+
+    It waits until they answer, and returns the IDs of those that run. Raises `Incomplete` if that fails.
+    """
     if not vmids:
         return set()
     await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
     replacement = context.store.read(lambda db: replace.current(db, context.host_id))
-    sitting = context.store.read(lambda db: final_backup.of(db, context.host_id))
+    backed_up = context.store.read(lambda db: final_backup.of(db, context.host_id))
     starts = [
         *(replacement.starts if replacement else ()),
-        *(one.vmid for one in sitting.values() if one.ran),
+        *(backup.vmid for backup in backed_up.values() if backup.ran),
     ]
     orders = {vmid: GuestOrder(vmid=vmid, action=GuestAction.START) for vmid in starts}
     orders |= {
-        one.vmid: evolve(one, start=True) for one in restore_steps.chosen(context) if one.vmid in orders
+        order.vmid: evolve(order, start=True)
+        for order in restore_steps.chosen(context)
+        if order.vmid in orders
     }
     try:
-        fates = await restore_steps.settled_recoveries(context)
-        needed = _with_their_servers(orders.keys() & vmids, fates)
+        recoveries = await restore_steps.settled_recoveries(context)
+        needed = _with_their_servers(orders.keys() & vmids, recoveries)
         due = restore_steps.worth_trying(
-            context, [order for order in orders.values() if order.vmid in needed], fates
+            context, [order for order in orders.values() if order.vmid in needed], recoveries
         )
-        if problems := await restore_steps.carry_out_in_order(context, due, fates):
+        if problems := await restore_steps.carry_out_in_order(context, due, recoveries):
             raise ClusterFailed("; ".join(problems))
     except ClusterFailed as exc:
         raise context.incomplete(Event.GUEST_NOT_STARTED, f"its servers are not all back: {exc}") from exc
     # `carry_out` has only waited for the servers that it has started and recognized.
-    started = {one.vmid for one in due}
-    running = (started | {one.guest.vmid for one in fates if one.guest.runs}).intersection(vmids)
-    unasked = running - {one.guest.vmid for one in fates if one.guest.serves and one.guest.vmid in started}
-    awaited = [one for one in uplink.dead_servers(context) if one.vmid in unasked]
+    started = {order.vmid for order in due}
+    running = (
+        started | {recovery.guest.vmid for recovery in recoveries if recovery.guest.runs}
+    ).intersection(vmids)
+    unasked = running - {
+        recovery.guest.vmid
+        for recovery in recoveries
+        if recovery.guest.serves and recovery.guest.vmid in started
+    }
+    awaited = [server for server in uplink.dead_servers(context) if server.vmid in unasked]
     for silence in filter(None, await each(partial(wait_until_answers, context.run), awaited)):
         await context.report(Event.OPERATION_WAITS, silence, Level.WARNING)
     return running
 
 
-def _with_their_servers(vmids: Iterable[int], fates: Sequence[GuestRecovery]) -> set[int]:
-    """Without the guests that run, or that are on another node by now."""
+def _with_their_servers(vmids: Iterable[int], recoveries: Sequence[GuestRecovery]) -> set[int]:
+    """Return `vmids` and the guests that they need, directly or not, as far as they still wait for recovery.
+
+    Guests that run, or that are on another node by now, are left out.
+    """
     waiting = {
-        one.guest.vmid: restore_steps.needs_of(one)
-        for one in fates
-        if not (one.guest.runs or one.guest.has_moved)
+        recovery.guest.vmid: restore_steps.needs_of(recovery)
+        for recovery in recoveries
+        if not (recovery.guest.runs or recovery.guest.has_moved)
     }
-    found = set(vmids)
-    while more := {it for vmid in found for it in waiting.get(vmid, ())} - found:
-        found |= more
-    return found.intersection(waiting)
+    needed = set(vmids)
+    while more := {server for vmid in needed for server in waiting.get(vmid, ())} - needed:
+        needed |= more
+    return needed.intersection(waiting)
 
 
 def _unless_cut_off(step: Step) -> Step:
+    """Return the step so that, if it downloads, it raises `Incomplete` while the host's router or DNS is
+    down.
+    """
+
     async def do(context: Context) -> str | None:
         if not _must_finish_apt(context, step.name) and (reason := await uplink.why_cut_off(context)):
             raise Incomplete(reason)
@@ -197,7 +242,10 @@ def _unless_cut_off(step: Step) -> Step:
 
 
 def with_servers(some: Iterable[Step], *, after: Step) -> Iterator[Step]:
-    """Add the steps for servers to those of a phase. The servers start after the step `after`."""
+    """Yield the steps of a phase, with those added that postpone downloads and start infrastructure guests.
+
+    These guests start after the step `after`.
+    """
     for step in some:
         if step.name == restore.PACKAGES.name:
             yield POSTPONE
@@ -206,21 +254,24 @@ def with_servers(some: Iterable[Step], *, after: Step) -> Iterator[Step]:
             yield from (START_NETWORK, START_SERVERS)
 
 
-def has_servers(it: Situation) -> bool:
-    if (sit_out := it.options.safeguards.sit_out) is not None:
-        return any(one.serves for one in sit_out.guests or ())
-    if unfinished_steps.BRING_BACK in it.owed:
+def has_servers(situation: Situation) -> bool:
+    """Whether the operation has infrastructure guests of the host to start, such as a router."""
+    if (backup_plan := situation.options.safeguards.sit_out) is not None:
+        return any(guest.serves for guest in backup_plan.guests or ())
+    if unfinished_steps.BRING_BACK in situation.owed:
         return True
-    if isinstance(it.options, RebuildOptions) and it.options.starts_servers is not None:
-        return it.options.starts_servers
-    return has_unfinished_servers(it)
+    if isinstance(situation.options, RebuildOptions) and situation.options.starts_servers is not None:
+        return situation.options.starts_servers
+    return has_unfinished_servers(situation)
 
 
-def has_unfinished_servers(it: Situation) -> bool:
-    return not it.owed.isdisjoint(_names(*STEPS))
+def has_unfinished_servers(situation: Situation) -> bool:
+    """Whether one of the steps that start the host's infrastructure guests is unfinished."""
+    return not situation.owed.isdisjoint(_names(*STEPS))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield what a cancellation means for infrastructure guests whose start is unfinished."""
     if context.has_unfinished(START_NETWORK.name) or context.has_unfinished(START_SERVERS.name):
         yield "A restore that has begun continues in Proxmox VE. A repair does what still needs its servers."
 
@@ -240,4 +291,4 @@ START_SERVERS = Step(
 STEPS = (POSTPONE, START_NETWORK, START_SERVERS)
 
 CHECK_RESTART = evolve(set_up.CHECK_RESTART, when=has_servers)
-"""Packages that came after the join have missed the restart before it."""
+"""The reboot check for packages that came after the join, and so have missed the reboot before it."""

@@ -26,12 +26,13 @@ from provd.system.ssh import AuthRefused
 
 
 async def _remove(context: Context) -> None:
+    """Remove the temporary SSH key from the new system and verify that, within the join's deadline."""
     with join_deadline(context):
         await key_removal.remove_and_verify(context, context.ssh)
 
 
 def can_retry(context: Context) -> bool:
-    """Whether an operation that has ended can be continued without a new installation."""
+    """Whether a failed operation can be retried from the join: the system is installed, the key valid."""
     if context.ending is not Outcome.FAILED or context.host.state not in INSTALLED or context.host.is_test:
         return False
     if context.store.read(lambda db: _is_too_early(context.services, db, context.operation)):
@@ -41,7 +42,10 @@ def can_retry(context: Context) -> bool:
 
 
 def _is_too_early(services: Services, db: Db, operation: Operation) -> bool:
-    """A retry neither takes a system over nor locks the old one out."""
+    """Whether the operation stopped in a step that a retry from the join would not repeat.
+
+    A retry neither takes a manual installation over nor locks the old system out.
+    """
     known = services[Registry].kinds[operation.kind].steps
     lock_out = {name for name, step in known.items() if step.prevents_retry}
     last = [row for row in steps.of(db, operation.id) if row.started][-1:]
@@ -49,7 +53,11 @@ def _is_too_early(services: Services, db: Db, operation: Operation) -> bool:
 
 
 def keep_for_retry(services: Services, change: Change, host: Host, operation: Operation) -> None:
-    """The same transaction wipes the key from the operation."""
+    """Keep the temporary SSH key of a failed operation, so that it can be retried from the join.
+
+    After a cancellation or the key's removal, it drops a kept key instead. The same transaction wipes the key
+    from the operation.
+    """
     if host.state not in INSTALLED or _is_too_early(services, change.db, operation):
         return
     if operation.ending is Outcome.CANCELLED or activity.has_in(change.db, operation.id, [Event.KEY_REMOVED]):
@@ -60,17 +68,21 @@ def keep_for_retry(services: Services, change: Change, host: Host, operation: Op
 
 
 def _has_key(context: Context) -> bool:
+    """Whether the host has a new system that was given the temporary SSH key."""
     return context.host.state in INSTALLED or manual_install_of(context) is not None
 
 
-def _way_in(context: Context) -> HostSsh:
+def _ssh_to_new_system(context: Context) -> HostSsh:
+    """Return the SSH access to the new system: at its original address for a manual installation not yet
+    adapted.
+    """
     if (system := manual_install_of(context)) is not None and not context.has_done(ADAPT[0].name):
         return context.services.keys.ssh_to(context, system)
     return context.ssh
 
 
 async def _is_refused_after_join(context: Context) -> bool:
-    """Whether the new member refuses the temporary key, without which no retry can work."""
+    """Whether the host has joined and refuses the temporary key, without which no retry can work."""
     if context.store.read(lambda db: has_joined(db, context.host_id)):
         with trio.move_on_after(HOST_SECONDS):
             try:
@@ -82,6 +94,10 @@ async def _is_refused_after_join(context: Context) -> bool:
 
 
 async def _clean_up(context: Context) -> None:
+    """Remove the temporary SSH key from the host after a failure or cancellation, unless a retry needs it.
+
+    It logs the result. A key that cannot be removed only causes a warning.
+    """
     is_removed = context.services.keys.expiry(context) is None
     if not _has_key(context) or is_removed:
         return
@@ -90,7 +106,7 @@ async def _clean_up(context: Context) -> None:
             await context.report(Event.KEY_REMOVED, "the host no longer accepts the temporary SSH key")
         return
     try:
-        ssh = _way_in(context)
+        ssh = _ssh_to_new_system(context)
         problem = await run_once(context, key_removal.remove_key_command(ssh.key.body), ssh)
     except ProvdError as exc:
         problem = str(exc)
@@ -102,10 +118,15 @@ async def _clean_up(context: Context) -> None:
 
 
 def _if_skipped(context: Context) -> str:
+    """Return the note that the temporary SSH key expires, for when its removal is skipped.
+
+    Empty without a key.
+    """
     return "The temporary SSH key on the host expires within a day." if context.has_temporary_key else ""
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences on what a cancellation does to the temporary SSH key, the tokens and a retry."""
     state, host = context.host.state, context.operation.hostname
     if state in (State.INSTALLING, State.INSTALLED):
         yield "The tokens in the answer file stop working."
