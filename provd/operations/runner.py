@@ -167,10 +167,11 @@ class Operations:
         active = self._fleet.store.read(operations.active)
         states = {operation.id: self._fleet.host(operation.host_id).state for operation in active}
         for operation in sorted(active, key=lambda other: states[other.id] is not State.JOINING):
-            self._launch(operation, paused=states[operation.id] in paused or bool(operation.paused))
+            state = states[operation.id]
+            self._launch(operation, paused=state in paused or bool(operation.paused))
             # An operation whose host is joining checks the host and the cluster by itself, and must not be
             # late for its lock.
-            if paused and not operation.paused and states[operation.id] not in (*paused, State.JOINING):
+            if paused and not operation.paused and state not in (*paused, State.JOINING):
                 self._live[operation.id].is_doubted = True
 
     async def pause(self, reason: str) -> None:

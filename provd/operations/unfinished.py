@@ -37,10 +37,9 @@ def dismiss(registry: Registry, change: Change, host_id: HostId, step: str, by: 
     Raises `Conflict` if the host is busy, and `NotFound` if it has no such step.
     """
     host = hosts.get(change.db, host_id)
+    busy = operations.busy(change.db, host)
     # An operation can wait for the owner to discard a protected volume.
-    if (busy := operations.busy(change.db, host)) is not None and not unfinished_steps.is_paused_replication(
-        step
-    ):
+    if busy is not None and not unfinished_steps.is_paused_replication(step):
         raise Conflict(busy)
     messages = {unfinished.step: unfinished.message for unfinished in unfinished_steps.of(change.db, host_id)}
     if step not in messages:

@@ -63,6 +63,7 @@ def _obstacle_alert(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
     if updates.repository_errors and updates.apt_errors:
         checks.append(check_obstacle(worst, evolve(updates, repository_errors=())))
     details = " ".join(check.message for check in checks)
+    sources = {f"{name} {source}" for name, state in nodes.items() for source in _failing_sources(state)}
     return Alert(
         name="no_updates",
         subject=obstacle,
@@ -73,8 +74,7 @@ def _obstacle_alert(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Alert:
             command="provd cluster updates --refresh",
             advice=" ".join(check.advice for check in checks),
         ),
-        facts=frozenset(nodes)
-        | {f"{name} {part}" for name, state in nodes.items() for part in _failing_sources(state)},
+        facts=frozenset(nodes) | sources,
         can_accept=True,
         grace=timedelta(hours=1),
         grace_if_worse=PATIENCE_IF_WORSE,

@@ -236,13 +236,12 @@ class NodeChecks:
             moved_with_restart=tuple(plan.restarted),
             shut_down=tuple(plan.shut_down),
         )
-        return _with_checks(
-            evolve(checked, report=evolve(checked.report, outlook=outlook)),
-            [
-                evolve(check, advice=f"{check.advice} {alternative}".strip()) if check.blocks else check
-                for check in checks
-            ],
-        )
+        checked = evolve(checked, report=evolve(checked.report, outlook=outlook))
+        advised = [
+            evolve(check, advice=f"{check.advice} {alternative}".strip()) if check.blocks else check
+            for check in checks
+        ]
+        return _with_checks(checked, advised)
 
     async def _check_next_boot(self, name: str, kernel: str) -> list[Check]:
         """Read over SSH what the node's next boot needs, and return the checks of that.

@@ -338,7 +338,8 @@ class Rollouts:
 
     async def _set_wait_reason(self, reason: str) -> None:
         """Remember why the rollout waits, and log the reason if it is new. An empty text clears it."""
-        is_new, self.wait.reason = reason not in ("", self.wait.reason), reason
+        is_new = reason not in ("", self.wait.reason)
+        self.wait.reason = reason
         if is_new and (rollout := self.latest) is not None:
             message = f"{rollout.title} waits: {reason}"
             await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
@@ -400,14 +401,12 @@ class Rollouts:
             )
             result = f"has ended with unfinished steps. {unfinished}" if unfinished else "is complete"
             due = _restarts_left(change.db, rollout)
-            message = ". ".join([f"{rollout.title} {result.rstrip('.') if due else result}", *due])
+            if due:
+                result = result.rstrip(".")
+            message = ". ".join([f"{rollout.title} {result}", *due])
             schedule.end_run(change.db, RunResult.DONE, message, change.at)
-            _note(
-                change,
-                Event.CLUSTER_RENEWAL_DONE,
-                message,
-                Level.WARNING if unfinished or due else Level.INFO,
-            )
+            level = Level.WARNING if unfinished or due else Level.INFO
+            _note(change, Event.CLUSTER_RENEWAL_DONE, message, level)
 
         await self.fleet.change(write)
 
@@ -434,9 +433,11 @@ class Rollouts:
             )
         if not chosen:
             raise Conflict("no node of the cluster can be rebuilt: register them as hosts first")
-        return sorted(
-            chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_reason(host))
-        )
+        return sorted(chosen, key=self._carries_provd)
+
+    def _carries_provd(self, host: Host) -> bool:
+        """Whether provd runs on this host, directly or in one of its guests."""
+        return runs_provd(host) or bool(self.protection.own_guest_reason(host))
 
 
 def _pause_for(troubles: Sequence[rollout_checks.Trouble], *, can_resume: bool) -> Pause:
@@ -470,7 +471,9 @@ def _expire(waited_for: str, change: Change) -> None:
     `waited_for` is the reason for which it was waiting, or empty.
     """
     if (rollout := rollouts.latest(change.db)) is not None and rollout.active and rollout.is_scheduled:
-        reason = "its window has closed" + f" while it waited: {waited_for}" * bool(waited_for)
+        reason = "its window has closed"
+        if waited_for:
+            reason += f" while it waited: {waited_for}"
         _end_scheduled(change, rollout, RunResult.UNFINISHED, reason)
 
 

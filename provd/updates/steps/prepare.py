@@ -72,9 +72,8 @@ async def _confirm_empty(context: Context) -> str:
     so the next one knows that the node may be off.
     """
     checks = (await context.services[Gate].wait(context, seconds=READY_SECONDS)).checks
-    if problem := " ".join(
-        check.message for check in checks if check.name in VOTES and check.result is not Result.OK
-    ):
+    vote_problems = [check for check in checks if check.name in VOTES and check.result is not Result.OK]
+    if problem := " ".join(check.message for check in vote_problems):
         message, level = (
             f"no guest runs on {context.node}, but do not switch it off: {problem}",
             Level.WARNING,

@@ -189,22 +189,28 @@ async def _wait_for_boot(context: Context) -> None:
     )
 
 
+async def _is_safe_to_reset(context: Context) -> bool:
+    """Whether the other nodes see this one offline or, for the only node, it had no guests to shut down.
+
+    A node that provd merely cannot reach may run guests. Raises `ClusterFailed`.
+    """
+    if context.avoided_node:
+        return await _is_offline(context)
+    return not context.has_unfinished(shutdown.START_AGAIN.name)
+
+
 async def _reset_once(context: Context) -> bool:
     """Reset a hanging node through its power control, at most once per operation. Return whether it did.
 
-    It does so only if that brings back the old kernel. A node that provd merely cannot reach may run guests,
-    so the others must see it offline. The only node is not reset if it had guests to shut down.
+    It does so only if that brings back the old kernel, and if the other nodes see it offline. The only node
+    is not reset if it had guests to shut down.
     """
     power, host, read = context.services[NetworkStart].power, context.host, context.store.read
     was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
     if was_reset or not update_progress(context).reset_helps:
         return False
     try:
-        if not (
-            await _is_offline(context)
-            if context.avoided_node
-            else not context.has_unfinished(shutdown.START_AGAIN.name)
-        ):
+        if not await _is_safe_to_reset(context):
             return False
     except ClusterFailed:
         return False
@@ -243,9 +249,9 @@ async def _check_kernel(context: Context) -> str:
     trial, current = await kernel_trial.read_trial(ask), await packages.read_updates(context, refresh=False)
     if current.kernel == progress.old_kernel:
         journal = f" Its journal says: {' '.join(trial.journal)}" if trial.journal else ""
-        pinned = (
-            f", which stays pinned until `provd host restart --unpin-kernel {node}`" * current.kernel_pinned
-        )
+        pinned = ""
+        if current.kernel_pinned:
+            pinned = f", which stays pinned until `provd host restart --unpin-kernel {node}`"
         message = (
             f"kernel {progress.next_kernel} did not work, so {node} has returned to {current.kernel}{pinned}."
         )

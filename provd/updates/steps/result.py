@@ -154,7 +154,8 @@ async def _compare(
 
 def _may_settle(result: UpdateResult, observed: Observations) -> bool:
     """Whether a guest that seems not to be back may only be migrating or starting, so waiting can help."""
-    tasks = set((observed.last and observed.last.tasks) or ()).difference(observed.first.tasks or ())
+    last_tasks = observed.last.tasks if observed.last else None
+    tasks = set(last_tasks or ()).difference(observed.first.tasks or ())
     moving = {task.vmid for task in tasks if task.verb == "migrate" or task.ended is None}
     moving |= {
         guest.vmid for guest in observed.guests or () if guest.node != observed.node and guest.kind == "lxc"
