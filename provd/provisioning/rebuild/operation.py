@@ -166,7 +166,7 @@ def _start_rejoin(
 
 
 def _require_key_and_image(context: Context) -> None:
-    """Require that the temporary SSH key can be decrypted, and an intact image if the node has yet to leave."""
+    """Require a decryptable temporary SSH key, and an intact image if the node has yet to leave."""
     if context.ending is None:
         context.services.keys.check(context)
     if context.must_leave:
