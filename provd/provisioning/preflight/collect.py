@@ -247,6 +247,7 @@ class Preflight:
         product = self._server_types.product_of(host)
         image = images.default(db, product)
         installer_url = self._config.proxmox.installer_url
+        release = image.release if image else None
         report = hardware.get(db, host_id)
         credentials = self._access.credentials
         return Facts(
@@ -261,7 +262,7 @@ class Preflight:
             product=product,
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
-            image=ExternalInstaller(installer_url) if installer_url else image.release if image else None,
+            image=ExternalInstaller(installer_url) if installer_url else release,
             image_is_new=not installer_url and image is not None and image.proven_by is None,
             image_refuted_by=image.refuted_by if image is not None and not installer_url else None,
             boot_mode=self._boot_mode(image),
@@ -290,9 +291,11 @@ class Preflight:
 
         A host with a known IP address, a node or a configuration backup is not probed.
         """
-        is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
         is_known = (
-            is_known or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
+            facts.host.ip is not None
+            or facts.member is not None
+            or lookup.found is not None
+            or self._store.read(lambda db: config_backup.latest(db, facts.host.id)) is not None
         )
         if self._unknown_systems is None or is_known:
             return ""

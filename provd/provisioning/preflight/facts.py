@@ -145,9 +145,9 @@ class Restoration:
         path, plan = file.lstrip("/"), self.plan
         if plan is None or self.present is None or path not in plan.topics.keys() & plan.old.files.keys():
             return False
-        return not plan.obstacle(path, plan.old.release) and plan.old.files[path] == self.present.files.get(
-            path
-        )
+        if plan.obstacle(path, plan.old.release):
+            return False
+        return plan.old.files[path] == self.present.files.get(path)
 
 
 @frozen(kw_only=True)
@@ -362,10 +362,10 @@ class Facts(StopFacts):
         because a bond belongs to that node's switch ports.
         """
         if self.own_network is not None:
-            uplinks, named = self.uplinks, None if isinstance(self.plan, str) else self.plan.management_nic
-            return simplest(
-                uplinks, named if named in {uplink.card for uplink in uplinks} else self.boot_card
-            )
+            uplinks = self.uplinks
+            named = None if isinstance(self.plan, str) else self.plan.management_nic
+            preferred = named if named in {uplink.card for uplink in uplinks} else self.boot_card
+            return simplest(uplinks, preferred)
         tag = self.peer.tag(self.host.options.address) if self.peer is not None else ""
         return [Uplink(str(self.host.mac), tag)] if tag else []
 

@@ -25,10 +25,12 @@ def simplest(uplinks: Iterable[Uplink], preferred: str | None = None) -> list[Up
     The connection with the NIC `preferred` wins, and that NIC comes first. Otherwise one without a tag wins,
     and then one without LACP.
     """
-    wired = sorted(
-        (uplink for uplink in uplinks if not uplink.is_wireless),
-        key=lambda uplink: (uplink.card != preferred, bool(uplink.tag), uplink.tag, uplink.lacp, uplink.card),
-    )
+
+    def rank(uplink: Uplink) -> tuple[bool, bool, str, bool, str]:
+        """Return the sort key: the preferred NIC first, then those without a tag, then those without LACP."""
+        return uplink.card != preferred, bool(uplink.tag), uplink.tag, uplink.lacp, uplink.card
+
+    wired = sorted((uplink for uplink in uplinks if not uplink.is_wireless), key=rank)
     return [
         uplink
         for uplink in wired

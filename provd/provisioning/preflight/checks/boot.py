@@ -38,5 +38,6 @@ def boot(facts: Facts) -> Check | None:
 def new_system(facts: Facts, plan: InstallPlan) -> NewSystem:
     """Describe the system that `plan` installs, with the machine's firmware mode and its selected disks."""
     layout, hardware = facts.host.layout, facts.hardware
-    bios = layout.bios if facts.contents and layout is not None else hardware.bios if hardware else None
+    reported_bios = hardware.bios if hardware else None
+    bios = layout.bios if facts.contents and layout is not None else reported_bios
     return NewSystem.of(plan, bios, facts.disk_selection.chosen, facts.disks or ())

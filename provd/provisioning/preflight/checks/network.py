@@ -118,7 +118,9 @@ def _management_nic(facts: Facts) -> PhysicalNic | None:
     """Return the known NIC that `management_nic` names or, if that is unset, the one with the host's MAC."""
     name = None if isinstance(facts.plan, str) else facts.plan.management_nic
     cards = _known_nics(facts) or ()
-    return next((nic for nic in cards if (nic.new_name == name if name else nic.mac == facts.host.mac)), None)
+    if name:
+        return next((nic for nic in cards if nic.new_name == name), None)
+    return next((nic for nic in cards if nic.mac == facts.host.mac), None)
 
 
 def _lacks(facts: Facts) -> str:
@@ -190,10 +192,8 @@ def _has_management_port(facts: Facts) -> bool:
 
 def installer_card(facts: Facts, system: Settings) -> str | None:
     """Return the name that the old `system` has for the NIC that the installer uses, or None if unknown."""
-    names, configured = (
-        old_network.cards(system),
-        isinstance(facts.plan, InstallPlan) and facts.plan.management_nic,
-    )
+    names = old_network.cards(system)
+    configured = isinstance(facts.plan, InstallPlan) and facts.plan.management_nic
     if configured and configured in names.values():
         return configured
     return names.get(str((_management_nic(facts) or facts.host).mac))
@@ -237,7 +237,8 @@ def node_address(facts: Facts) -> Check | None:
     static, wanted = facts.install_facts.address, facts.host.options.address
     if facts.member is None:
         return None
-    present = static.cidr.ip if static else facts.member.address if facts.member.online else None
+    in_cluster = facts.member.address if facts.member.online else None
+    present = static.cidr.ip if static else in_cluster
     if present is None or present == (wanted.cidr.ip if wanted else _installed_ip(facts)):
         return None
     if wanted is not None:

@@ -120,7 +120,8 @@ def guest_network(facts: Facts) -> Check | None:
     first, plan, wanted = facts.first_network, facts.restoration.plan, facts.host.options.address
     if first is None or first.tag is None or facts.profile.network or (plan is not None and plan.has_network):
         return None
-    system, way, peer = facts.own_network, facts.uplinks, None if facts.own_network else facts.peer
+    system, way = facts.own_network, facts.uplinks
+    peer = None if facts.own_network else facts.peer
     if peer is not None and peer.system is not None and wanted is not None:
         system, way = peer.system, network.uplinks_to(peer.system, wanted.cidr.ip)
     if system is None or keeps_guest_network(system, way, first):

@@ -116,9 +116,8 @@ def plan_the_rest(context: Context, after: str, change: Change) -> None:
     db, host_id, operation_id = change.db, context.host_id, context.operation.id
     installation = steps.last_planned(db, host_id, *boot_steps.NEW_SYSTEM_STEPS) or operation_id
     wanted = {row.name for row in steps.of(db, installation)}
-    due = (wanted - steps.done_since(db, host_id, *boot_steps.NEW_SYSTEM_STEPS)) | unfinished_steps.steps(
-        db, host_id
-    )
+    done = steps.done_since(db, host_id, *boot_steps.NEW_SYSTEM_STEPS)
+    due = (wanted - done) | unfinished_steps.steps(db, host_id)
     due |= {row.name for row in steps.not_done(db, operation_id)}
     if any(server.role in NETWORK for server in uplink.servers_of(db, host_id)):
         due.add(set_up.PROFILE.name)  # It may have left out its downloads.
