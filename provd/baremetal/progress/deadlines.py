@@ -79,15 +79,14 @@ class HostDeadlines:
             )
 
     def update(self) -> None:
-        """Recompute the deadlines of all running waits, after a change of server types or a question about
-        disks.
-        """
+        """Recompute the deadlines of all running waits, after changed server types or a disk question."""
         for running in self._running:
             self._set_deadline(running)
 
     def _set_deadline(self, running: Running) -> None:
-        """Set the deadline of a running wait: the time allowed in its state, but not beyond the installer's
-        offer.
+        """Set the deadline of a running wait: the time allowed in its state, or the installer offer's end.
+
+        The earlier of the two counts.
         """
         host = self._fleet.host(running.host_id)
         running.seconds = self.seconds_allowed(host, running.state) or math.inf

@@ -85,8 +85,7 @@ class AddressConflicts:
     async def find(
         self, address: IPAddress, own: Collection[Mac], *, ask_node: bool
     ) -> AddressConflict | None:
-        """Return the first conflict over `address`, from provd's records or else an ARP probe. None if it is
-        free.
+        """Return the first conflict over `address` from provd's records or an ARP probe, or None.
 
         `own` are the MAC addresses of the machine that is to get it, which may have it as a lease. With
         `ask_node`, a node sends the probe. If no probe is possible, the conflict has an empty `who`.

@@ -208,9 +208,7 @@ class Preflight:
         return await self.recognize(host, await self._survey_cluster(host, password), password)
 
     async def recognize(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
-        """Search for the machine of `host` among the nodes of an existing `survey`, whatever it is called
-        there.
-        """
+        """Search for the machine of `host` among the nodes of an existing `survey`, under any name."""
         return await self._node_machines.look_up(host, survey, password)
 
     async def collect_install_facts(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
@@ -286,10 +284,10 @@ class Preflight:
         )
 
     async def _find_unknown_system(self, facts: Facts, lookup: Lookup) -> str:
-        """Return the address at which the host runs a Proxmox system that provd does not know, or an empty
-        text.
+        """Return the address at which the host runs a Proxmox system that provd does not know.
 
-        A host with a known IP address, a node or a configuration backup is not probed.
+        Empty if there is none. A host with a known IP address, a node or a configuration backup is not
+        probed.
         """
         is_known = (
             facts.host.ip is not None

@@ -73,8 +73,7 @@ class Peer:
     """Its settings. None if provd could not read them."""
 
     def tag(self, wanted: StaticAddress | None) -> str:
-        """Return the VLAN tag that this node uses in the network of `wanted`, or else for its management
-        address.
+        """Return this node's VLAN tag in the network of `wanted`, or else that of its management address.
 
         Empty if it uses none, or its settings are unknown.
         """
@@ -121,9 +120,7 @@ class Restoration:
 
     @property
     def archive_room(self) -> int:
-        """Return the bytes available for archiving the old system's files; 0 without a running node or a
-        plan.
-        """
+        """Return the bytes available to archive the old system's files; 0 without a running node or plan."""
         return self.plan.archive_room if self.plan is not None and self.present is not None else 0
 
     @property
@@ -133,10 +130,9 @@ class Restoration:
 
     @property
     def needs_snapshot(self) -> bool:
-        """Whether the rebuild needs a configuration backup, because the running node's files are to come
-        back.
+        """Whether the rebuild needs a configuration backup, to bring the running node's files back.
 
-        The operator was told so.
+        The operator was told that they come back.
         """
         return self.present is not None and self.restore is not Restore.CLEAN
 
@@ -336,8 +332,7 @@ class Facts(StopFacts):
 
     @property
     def own_network(self) -> Settings | None:
-        """Return the settings with the host's network: the old system's, or else those built from its
-        profile.
+        """Return the settings with the host's network: the old system's, or else those of its profile.
 
         None if there are neither.
         """
@@ -371,9 +366,7 @@ class Facts(StopFacts):
 
     @property
     def first_network(self) -> FirstNetwork | None:
-        """Return the VLAN tag and bond that the new system sets up at its first boot, or None if it needs
-        neither.
-        """
+        """Return the VLAN tag and bond that the new system sets up at its first boot. None without either."""
         way = self.way_to_switch
         if (old := self.restoration.newest) is not None:
             return first_network(old, way, {name: mac for mac, name in network.cards(old).items()})
@@ -399,9 +392,7 @@ class Facts(StopFacts):
 
     @property
     def former_uplinks(self) -> frozenset[Uplink]:
-        """Return the uplinks that carry the management address in `own_network`, the network before the
-        rebuild.
-        """
+        """Return the uplinks that carry the management address in `own_network`, before the rebuild."""
         old, known = self.own_network, self.member.address if self.member else self.host.ip
         return network.management_uplinks(old, known) if old is not None else frozenset()
 
@@ -414,9 +405,7 @@ class Facts(StopFacts):
         return not any(wanted.cidr.ip in interface.network for interface in network.addresses(old))
 
     def untested(self, part: Untested, message: str, evidence: str) -> Check:
-        """Return the check for an untested `part`: blocked until the operator accepts the risk, then a
-        warning.
-        """
+        """Return the check for an untested `part`: blocked, or a warning once the operator accepts it."""
         if part in self.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
         advice = (

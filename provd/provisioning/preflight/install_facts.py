@@ -89,9 +89,7 @@ class InstallFactsReader:
     async def _read_node(
         self, facts: InstallFacts, name: str, mac: Mac, samples: Sequence[Sample]
     ) -> InstallFacts:
-        """Add the node's NICs, UEFI boot entry and static address over SSH, and try to download `samples`
-        there.
-        """
+        """Add the node's NICs, UEFI boot entry and static address over SSH, and download `samples` there."""
         async with self.admin.open_node(name) as session:
             cards = await read_nics(session.run)
             facts = evolve(facts, cards=cards, unread="" if cards else "it reported no network card")

@@ -78,8 +78,7 @@ class RestorationReader:
     old_system: SystemReader
 
     async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
-        """Return `facts` with the old system's settings, and the plan and forecast of what a rebuild
-        restores.
+        """Return `facts` with the old system's settings, and the plan and forecast of their restore.
 
         The settings come from the running node or a configuration backup. It also updates the host's address,
         and finds a peer for the VLAN tag. If `restore` is None, the choice of an unfinished rebuild applies,

@@ -187,8 +187,7 @@ class PreflightReport:
         evolve(self, checks=tuple(remaining)).raise_if_blocked()
 
     def raise_if_blocked(self, *, forced: bool = False, override: str = "") -> None:
-        """Raise `BlockedByChecks` if a check blocks; with `forced`, only for checks that cannot be
-        overridden.
+        """Raise `BlockedByChecks` if a check blocks; with `forced`, only if it cannot be overridden.
 
         `override` is a sentence that says how to override the others.
         """

@@ -169,6 +169,7 @@ def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:
 
 
 def preflight_check_view(check: Check) -> PreflightCheckView:
+    """Build the API's view of a check, with whether it can be overridden or is only a note."""
     return {
         **check_view(check),
         "overridable": check.blocks and not check.final,
@@ -182,6 +183,7 @@ def forecast_view(forecast: Forecast, report: PreflightReport) -> ForecastView:
     """Build the API's view of what a rebuild restores, changes, archives and loses, with discarded guests."""
 
     def views(items: Sequence[Item]) -> Sequence[ForecastItemView]:
+        """Convert items of the forecast to their views for the API."""
         return [
             {
                 "text": str(item),

@@ -92,8 +92,7 @@ AFTER_JOIN = (
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: RebuildOptions
 ) -> None:
-    """Record the start of a rebuild. A node first has to leave its cluster; other hosts get the installer
-    now.
+    """Record the start of a rebuild, and offer the installer unless the host must leave a cluster first.
 
     For a node, it saves the departure and the safeguards, and begins a configuration backup. A manual
     installation gets no installer.

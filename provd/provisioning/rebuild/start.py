@@ -91,8 +91,7 @@ class RebuildStarter:
     installer_access: InstallerAccess
 
     async def check(self, host_id: HostId, request: RebuildRequest) -> tuple[PreflightReport, Facts]:
-        """Run the preflight checks of a rebuild without starting anything, and return the report and the
-        facts.
+        """Run the preflight checks of a rebuild without starting it, and return the report and the facts.
 
         Raises `Invalid`, and `Conflict` if provd cannot test the hardware or the host is being moved.
         """
@@ -119,8 +118,7 @@ class RebuildStarter:
     async def start(
         self, host_id: HostId, request: RebuildRequest, by: str, turn: RolloutNode | None = None
     ) -> Operation:
-        """Run the preflight checks, and start the rebuild unless one blocks that the request does not
-        override.
+        """Run the preflight checks, and start the rebuild unless a check blocks and is not overridden.
 
         `turn` is the host's entry in a rollout, whose checks may have promised an archive. Raises
         `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.

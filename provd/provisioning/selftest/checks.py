@@ -152,8 +152,9 @@ class SelftestChecks:
         return CheckedSelftest(checks=checks, order=_order(test, plan))
 
     async def _nodes(self) -> Sequence[Node] | Check:
-        """Return the cluster's nodes by name, or a blocking check without a cluster, SSH key, answer or
-        quorum.
+        """Return the cluster's nodes sorted by name, or else a blocking check that says why there are none.
+
+        It blocks without a cluster, an SSH key, a response or quorum.
         """
         admin = self.machines.admin
         if not admin.has_cluster:
@@ -228,8 +229,7 @@ class SelftestChecks:
     async def _model(
         self, host: Host, node: Candidate | None
     ) -> tuple[InstallPlan | None, Model | None, Check]:
-        """Return the host's install plan, the firmware and disk layout that the test imitates, and their
-        check.
+        """Return the host's install plan, the firmware and layout that the test imitates, and their check.
 
         A running node is read as a rebuild would read it. For other hosts, what provd knows counts. Plan and
         model are None if the host cannot be installed as configured.

@@ -53,9 +53,7 @@ def _data_line(vm: Vm) -> str:
 
 
 def _options(test: Selftest) -> list[str]:
-    """Return the `qm` arguments for all of the test machine but its disks: firmware, CPU, memory, NIC,
-    identity.
-    """
+    """Return the `qm` arguments for the test machine's name, firmware, CPU, memory, NIC and identity."""
     vm, place = test.vm, test.place
     tag = "" if place.vlan is None else f",tag={place.vlan}"
     return _as_arguments(

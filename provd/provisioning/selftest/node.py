@@ -86,10 +86,9 @@ def _addresses(lines: Sequence[str]) -> Iterator[tuple[str, IPv4Interface]]:
 
 
 def _storages(text: str, node: str) -> list[StorageSpace]:
-    """Parse a JSON list of cluster resources into the node's available storages for VM disks, with free
-    space.
+    """Parse a JSON list of cluster resources into the node's available storages for VM disks.
 
-    Raises `ClusterFailed` if it is malformed.
+    Each has its free space. Raises `ClusterFailed` if the list is malformed.
     """
     try:
         return [

@@ -95,8 +95,7 @@ async def _boot(context: Context) -> None:
 
 
 async def _start_installer(context: Context) -> None:
-    """Wait until the installer runs. Raises `CannotInstall` if the disks are unclear or the machine is
-    refused.
+    """Wait until the installer runs, or raise `CannotInstall` for unclear disks or a refused machine.
 
     A real installation would wait for an operator after a question or a refusal. Here, both are faults.
     """

@@ -32,9 +32,7 @@ ASKS = "If it is unclear which disk is meant, provd asks before anything is eras
 
 
 def disks(facts: Facts) -> Check | None:
-    """Check that it is clear and safe which disks the rebuild erases, and list the reported disks as
-    evidence.
-    """
+    """Check that it is clear and safe which disks the rebuild erases. The evidence lists the known disks."""
     plan, selection, known = facts.plan, facts.disk_selection, facts.disks
     if isinstance(plan, str):
         return None

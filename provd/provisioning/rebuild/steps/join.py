@@ -158,9 +158,7 @@ async def _links(context: Context) -> Sequence[IPAddress]:
 
 
 async def _verify_again(context: Context) -> None:
-    """Raise `JoinFailed` if a host that joined in an earlier attempt is no longer a proper node of the
-    cluster.
-    """
+    """Raise `JoinFailed` if a host that joined in an earlier attempt is not a working node any more."""
     services, name = context.services, context.operation.hostname
     avoid = "" if is_first_node(context) else name
     cluster = await services.admin.cluster(context.password, avoid=avoid)

@@ -38,8 +38,9 @@ async def save_last_state(context: Context) -> tuple[int, ClusterFiles]:
     is_whole = pinned is None or pinned.operation_id == context.operation.id
 
     def write(change: Change) -> int:
-        """Store the new configuration backup and return its ID. One that this operation has pinned gets its
-        files.
+        """Store the new configuration backup and return its ID.
+
+        The backup that this operation has pinned gets the same files.
         """
         db = change.db
         new = config_backup.add(

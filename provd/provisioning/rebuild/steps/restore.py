@@ -33,8 +33,7 @@ NOTHING = "no files were saved"
 
 
 def _has_config_backup(situation: Situation) -> bool:
-    """Whether the host joins a cluster, and has a configuration backup to restore: as a node, or a pinned
-    one.
+    """Whether the host joins a cluster, and is a node or has a pinned configuration backup to restore.
 
     Only the identity of a host that joins is verified, and the files have secrets.
     """
@@ -72,9 +71,7 @@ def _restore_step(
         return await run_profile_steps(context, context.run, [step])
 
     def when(situation: Situation) -> bool:
-        """Whether the operation needs this restore step: there is a backup, and the owner wants this part of
-        it.
-        """
+        """Whether the operation needs this restore step: there is a backup, and this part is wanted."""
         # A clean system still gets the NIC names that its profile uses.
         is_wanted = situation.options.restore is not Restore.CLEAN or action is actions.restore_network
         return _has_config_backup(situation) and is_wanted

@@ -40,10 +40,9 @@ RESTART_WANTED = """\
 
 
 async def _log_in(context: Context) -> None:
-    """Wait until the host answers over SSH. For a new system, that marks its image as proven, except in a
-    test.
+    """Wait until the host answers over SSH, and for a new system mark its image as proven.
 
-    The time limits of the following steps begin when the host answers.
+    A test installation does not mark it. The time limits of the following steps begin when the host answers.
     """
     if context.has_temporary_key:
         with context.services[HostDeadlines].deadline(context.host_id, State.FIRST_BOOT):

@@ -35,6 +35,7 @@ from provd.store.recovery import replace
 
 
 def _names(*listed_steps: Step) -> tuple[str, ...]:
+    """Return the names of the steps."""
     return tuple(step.name for step in listed_steps)
 
 
@@ -228,11 +229,13 @@ def _with_their_servers(vmids: Iterable[int], recoveries: Sequence[GuestRecovery
 
 
 def _unless_cut_off(step: Step) -> Step:
-    """Return the step so that, if it downloads, it raises `Incomplete` while the host's router or DNS is
-    down.
+    """Wrap a download step so that it raises `Incomplete` while the host's router or DNS is down.
+
+    Other steps are returned unchanged.
     """
 
     async def do(context: Context) -> str | None:
+        """Run the step, or raise `Incomplete` if the host is cut off and no begun update must finish."""
         if not _must_finish_apt(context, step.name) and (reason := await uplink.why_cut_off(context)):
             raise Incomplete(reason)
         return await step.do(context)

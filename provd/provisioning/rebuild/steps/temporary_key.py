@@ -73,8 +73,9 @@ def _has_key(context: Context) -> bool:
 
 
 def _ssh_to_new_system(context: Context) -> HostSsh:
-    """Return the SSH access to the new system: at its original address for a manual installation not yet
-    adapted.
+    """Return the SSH access to the new system with the temporary key.
+
+    A manual installation that is not adapted yet is reached at its original address.
     """
     if (system := manual_install_of(context)) is not None and not context.has_done(ADAPT[0].name):
         return context.services.keys.ssh_to(context, system)
