@@ -1,4 +1,4 @@
-"""What the cluster needs before its members can be rebuilt safely. A pure function of a survey."""
+"""The health checks that show whether nodes can be rebuilt safely. Pure functions of a cluster survey."""
 
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
@@ -16,7 +16,10 @@ from provd.domain.updates.support import ended_support
 from provd.system.ssh import AuthRefused
 
 EXPIRES_SOON = timedelta(days=28)
-"""When to warn before a certificate ends. Proxmox VE renews its own two weeks before, ACME's a month."""
+"""How long before its expiry a certificate gets a warning.
+
+Proxmox VE renews its own two weeks before, and those from ACME a month before.
+"""
 
 CONNECT = "Run `provd cluster connect`. It asks for the root password once, and creates token and key."
 
@@ -27,11 +30,11 @@ class Access:
 
     password: bool
     token: str = ""
-    """USER@REALM!ID; empty: there is none."""
+    """The name of the API token, as USER@REALM!ID. Empty if there is none."""
     public_key: str
-    """A line for `authorized_keys`; empty: there is no key."""
+    """The SSH key, as a line for `authorized_keys`. Empty if there is none."""
     ssh_results: Mapping[str, SshFailed | None] | None = None
-    """By member: the error, if there is one. None: not tried."""
+    """The error of the SSH login on each node, or None for a success. None if SSH was not tried."""
 
 
 def judge(
@@ -42,9 +45,10 @@ def judge(
     now: datetime,
     lost: Mapping[str, QDevice] | None = None,
 ) -> list[Check]:
-    """`failure` says why there is no survey; empty if provd has no credentials for one.
+    """Return all health checks of provd's credentials and of the surveyed cluster.
 
-    `lost` has the nodes that lack the vote of the QDevice.
+    `failure` says why there is no survey, and is empty if provd has no credentials for one. `lost` has the
+    nodes that lack the vote of the QDevice.
     """
     if section.existing_node is None:
         return [ok("cluster", "Not used: no cluster is connected.")]
@@ -59,6 +63,11 @@ def judge_cluster(
     now: datetime,
     lost: Mapping[str, QDevice],
 ) -> Iterator[Check]:
+    """Yield the checks of quorum, nodes, certificates, releases, HA, QDevice, permissions and SSH.
+
+    If the survey has failed or the node is in no cluster, yield one blocking check instead. Without a survey
+    and without a `failure`, yield nothing.
+    """
     if survey is None:
         if failure:
             yield blocked(
@@ -94,6 +103,7 @@ def judge_cluster(
 
 
 def judge_access(access: Access) -> Iterator[Check]:
+    """Yield a check that provd has an API token or the root password, and a warning if it has no SSH key."""
     reads = (
         "the root password" if access.password else f"the API token {access.token}" if access.token else ""
     )
@@ -116,6 +126,7 @@ def judge_access(access: Access) -> Iterator[Check]:
 
 
 def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
+    """Yield checks for the data that the survey could not read: for lack of permission, or for an error."""
     if denied := sorted(survey.denied):
         yield warning(
             "permissions",
@@ -129,6 +140,10 @@ def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
 
 
 def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
+    """Yield the results of the SSH logins: a warning per failed node, and a blocker if none works.
+
+    Yields nothing if there is no key, or SSH was not tried.
+    """
     if not access.public_key or access.ssh_results is None:
         return
     failed = {name: error for name, error in sorted(access.ssh_results.items()) if error}
@@ -143,6 +158,7 @@ def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
 
 
 def ssh_advice(access: Access, name: str, error: SshFailed) -> str:
+    """Return how to fix a failed SSH login on a node: a refused key, a new host key, or no connection."""
     if isinstance(error, AuthRefused):
         return f"On {name}, add the line `{access.public_key}` to /etc/pve/priv/authorized_keys."
     if isinstance(error, HostKeyMismatch):
@@ -154,6 +170,7 @@ def ssh_advice(access: Access, name: str, error: SshFailed) -> str:
 
 
 def judge_quorum(cluster: Cluster) -> Iterator[Check]:
+    """Yield one check of the quorum: blocked if it is lost or forced, a warning if no vote is to spare."""
     spare = cluster.spare_votes()
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
     lost = "The cluster has no quorum, so its configuration is read-only."
@@ -195,6 +212,10 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
 
 
 def judge_members(cluster: Cluster) -> Iterator[Check]:
+    """Yield a warning for each offline node, or one passing check if all are online.
+
+    The result is unknown if the node that answered has probably lost corosync.
+    """
     if cluster.is_frozen and len(cluster.nodes) > 1:
         yield unknown("members", "The node that answered may list others as online that are not.")
     elif not cluster.offline:
@@ -210,13 +231,16 @@ def judge_members(cluster: Cluster) -> Iterator[Check]:
 
 
 def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) -> Iterator[Check]:
-    """Whether the configuration still names a member and its certificate."""
+    """Yield a warning if `proxmox.existing_node` and its fingerprint match no node of the cluster.
+
+    If that node only has a new certificate, yield a passing check that says so.
+    """
     address, pinned = str(section.existing_node), section.join_fingerprint
-    served = {each.node: each.fingerprint for each in survey.certificates}
+    served = {certificate.node: certificate.fingerprint for certificate in survey.certificates}
     node = next((node for node in cluster.nodes if address in addresses(node)), None)
     if node is None and pinned not in served.values():
         if any(cluster.node(name) is None for name in survey.expected_back):
-            return  # the configured member may be the one that is being rebuilt
+            return  # the configured node may be the one that is being rebuilt
         yield warning(
             "proxmox.existing_node",
             f"{address} does not seem to be in {cluster.name}.",
@@ -232,23 +256,26 @@ def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) 
 
 
 def addresses(node: Node) -> set[str]:
+    """Return the node's corosync link addresses and its own IP address, as text."""
     return {*node.links.values(), *([str(node.address)] if node.address is not None else [])}
 
 
 def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
-    for each in survey.certificates:
-        if each.not_after is None or each.not_after - now > EXPIRES_SOON:
+    """Yield a warning for each node whose certificate has expired, or expires within `EXPIRES_SOON`."""
+    for cert in survey.certificates:
+        if cert.not_after is None or cert.not_after - now > EXPIRES_SOON:
             continue
-        expires = "expired" if each.not_after <= now else "expires"
+        expires = "expired" if cert.not_after <= now else "expires"
         yield warning(
             "certificates",
-            f"The certificate of {each.node} {expires} on {each.not_after:%Y-%m-%d}.",
-            advice=f"On {each.node}, run `pvecm updatecerts --force` and `systemctl restart pveproxy`. "
+            f"The certificate of {cert.node} {expires} on {cert.not_after:%Y-%m-%d}.",
+            advice=f"On {cert.node}, run `pvecm updatecerts --force` and `systemctl restart pveproxy`. "
             "If it is from ACME or your own, renew it that way.",
         )
 
 
 def judge_releases(survey: Survey) -> Iterator[Check]:
+    """Yield a warning if the nodes run different Proxmox VE releases."""
     if len(set(survey.releases.values())) > 1:
         releases = ", ".join(f"{name} {release}" for name, release in sorted(survey.releases.items()))
         yield warning(
@@ -260,13 +287,15 @@ def judge_releases(survey: Survey) -> Iterator[Check]:
 
 
 def judge_support(survey: Survey, now: datetime) -> Iterator[Check]:
+    """Yield a warning for each Proxmox VE release in the cluster whose support has ended."""
     ended = {name: ended_support(release, now) for name, release in sorted(survey.releases.items())}
     for support in dict.fromkeys(filter(None, ended.values())):
-        names = listed([name for name, one in ended.items() if one == support])
+        names = listed([name for name, status in ended.items() if status == support])
         yield warning("support", support.message(names), advice=support.advice)
 
 
 def judge_ha(survey: Survey) -> Iterator[Check]:
+    """Yield a warning for each node in HA maintenance, and each HA service in error, fence or recovery."""
     for name in sorted(survey.ha_maintenance or ()):
         yield warning(
             "HA",
@@ -281,9 +310,12 @@ def judge_ha(survey: Survey) -> Iterator[Check]:
 
 
 def missing_vote(lost: Mapping[str, QDevice]) -> Check:
-    """`lost` is by the nodes that lack it."""
+    """Return the warning that some nodes lack the QDevice's vote, with the steps to get it back.
+
+    `lost` has the state of the QDevice on each of these nodes.
+    """
     restart, steps = "run `systemctl restart corosync-qdevice`", []
-    if withheld := [name for name, one in lost.items() if one.vote is Vote.WITHHELD]:
+    if withheld := [name for name, qdevice in lost.items() if qdevice.vote is Vote.WITHHELD]:
         server = lost[withheld[0]].server or "its server"
         steps.append(
             f"On {server}, run `systemctl start corosync-qnetd`. If the vote is not back after a minute, "
@@ -296,6 +328,7 @@ def missing_vote(lost: Mapping[str, QDevice]) -> Check:
 
 
 def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
+    """Yield a check that the QDevice, if there is one, is connected and makes the number of votes odd."""
     if not cluster.qdevice_votes:
         return
     votes = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
@@ -318,11 +351,14 @@ def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
 
 
 def troubles(survey: Survey) -> Mapping[str, tuple[str, str]]:
-    """Problems to record when they begin and when they end: by key, both messages."""
+    """Return the offline nodes and a lost quorum as problems for the activity log.
+
+    Each key has two messages: one for when the problem begins, and one for when it ends.
+    """
     cluster = survey.cluster
     if cluster is None:
         return {}
-    found = {
+    problems = {
         f"offline/{node.name}": (
             f"cluster node {node.name} is offline",
             f"cluster node {node.name} is online again or was removed",
@@ -331,5 +367,5 @@ def troubles(survey: Survey) -> Mapping[str, tuple[str, str]]:
         if not node.online
     }
     if not cluster.quorate:
-        found["quorum"] = ("the cluster lost its quorum", "the cluster has quorum again")
-    return found
+        problems["quorum"] = ("the cluster lost its quorum", "the cluster has quorum again")
+    return problems

@@ -1,4 +1,4 @@
-"""The lock for changes of the cluster's members: one host joins or leaves at a time.
+"""The lock for changes of the cluster's membership: one host joins or leaves at a time.
 
 Two joins at once can cost a small cluster its quorum, and the second one's corosync stops when the
 configuration changes under it (corosync.conf(5), config_version). The lock is in the database: it outlives a
@@ -28,24 +28,29 @@ RETRY_SECONDS = 5.0
 """Pause between two checks of a cluster that is not ready for the change."""
 
 Obstacle = Callable[[frozenset[str]], Awaitable[str | None]]
-"""Returns why the change has to wait, or None. Its argument has the members that other operations change.
+"""A function that returns why a change has to wait, or None.
 
-If it raises `ClusterFailed`, the operation waits too.
+Its argument has the nodes that other operations change. If it raises `ClusterFailed`, the operation waits
+too.
 """
 
 
 async def no_obstacle(changing: frozenset[str]) -> str | None:
+    """Return None at once: the `Obstacle` for a change that only has to wait for the lock."""
     await trio.lowlevel.checkpoint()
     return None
 
 
 class MembershipLock:
+    """Lets one operation at a time add a node to the cluster or remove one."""
+
     def __init__(self, fleet: Fleet) -> None:
         self._fleet = fleet
         self._first = trio.Lock()
         """Only the first in the queue checks the cluster. The others sleep."""
 
     def holder(self) -> LockHolder | None:
+        """Return the operation that holds the lock, or None if the lock is free."""
         return self._fleet.store.read_cached(departures.lock_holder)
 
     async def acquire(
@@ -63,6 +68,7 @@ class MembershipLock:
         reported: set[str] = set()
 
         async def report(reason: str, since: datetime | None = None) -> None:
+            """Log why the operation waits, and for how long that has lasted. Each reason is logged once."""
             if reason in reported:
                 return
             reported.add(reason)
@@ -77,6 +83,7 @@ class MembershipLock:
             )
 
         def take(change: Change) -> None:
+            """Store the operation as the lock's holder, and run `begin` in the same transaction."""
             departures.acquire_lock(change.db, operation.id, change.at)
             begin(change)
 
@@ -106,11 +113,11 @@ class MembershipLock:
             await trio.sleep(RETRY_SECONDS)
 
     async def release(self, operation: Operation) -> None:
-        """No-op if the operation does not hold the lock."""
+        """Release the lock. Does nothing if the operation does not hold it."""
         await self._fleet.change(lambda change: departures.release_lock(change.db, operation.id))
 
     def _reason(self, lock_holder: LockHolder) -> tuple[str, datetime]:
-        """What the operation that holds the lock does, and since when."""
+        """Return a clause that says what the lock's holder does, and the time at which it took the lock."""
         holder = self._fleet.store.read(lambda db: operations.get(db, lock_holder.operation_id))
         joins = holder.host_id is not None and self._fleet.host(holder.host_id).state is State.JOINING
         return (

@@ -38,16 +38,17 @@ SOON, EVERY = 3.0, 300.0
 """Seconds until the first check, and between checks. After an incomplete one, the next one is sooner."""
 
 EACH_NODE_EVERY = 3600.0
-"""Seconds for which periodic checks keep the release, processor, Ceph and certificate's end of each node."""
+"""Seconds for which periodic checks reuse each node's release, processor, Ceph data and certificate expiry.
+"""
 
 AGAIN = 15.0
 """Seconds until a second check after an operation. The nodes publish the state of their guests every 10 s."""
 
 SURVEY_SECONDS = 90.0
-"""Time limit for a survey. A member that hangs takes 30 seconds, before another one is used."""
+"""Time limit for a survey. A node that hangs takes 30 seconds, before another one is used."""
 
 SSH_SECONDS = 15.0
-"""Time limit for the SSH login on a member."""
+"""Time limit for the SSH login on a node."""
 
 UNREACHABLE = "unreachable"
 
@@ -66,6 +67,8 @@ SURVEY = BackgroundJob(
 
 @frozen(kw_only=True)
 class ClusterReport:
+    """The result of one check of the cluster: what was read, and the health checks made from it."""
+
     at: datetime
     survey: Survey | None
     failure: str
@@ -76,16 +79,21 @@ class ClusterReport:
 
     @property
     def complete(self) -> bool:
-        """False if something could not be read, for example because a new member's API has just started."""
+        """Whether the check has read everything.
+
+        It may not, for example if a new node's API has just started.
+        """
         return not self.failure and not (self.survey is not None and self.survey.unseen)
 
     @property
     def worst(self) -> Check | None:
-        """The first blocking check, for other pages."""
+        """The first blocking check, for other pages to show. None if nothing blocks."""
         return next((check for check in self.checks if check.result is Result.BLOCKED), None)
 
 
 class ClusterMonitor:
+    """Runs the periodic and on-demand checks of the cluster, and keeps the last report."""
+
     def __init__(
         self,
         access: ClusterAccess,
@@ -118,26 +126,31 @@ class ClusterMonitor:
 
     @property
     def can_check(self) -> bool:
+        """Whether a cluster is connected, and provd has an API token or a password to read it."""
         known = self._access.credentials
         return self._access.exists and (known.token is not None or known.password is not None)
 
     @property
     def busy(self) -> bool:
+        """Whether a check is running."""
         return self.lock.locked()
 
     @property
     def trouble(self) -> str:
-        """The worst problem of the last check; empty if there is none."""
+        """The message of the last report's first blocking check. Empty if there is none."""
         return self.last.worst.message if self.last is not None and self.last.worst is not None else ""
 
     def has_online(self, name: str) -> bool:
-        """Whether the cluster had an online member with this name at the last check."""
+        """Whether the cluster had an online node with this name at the last check."""
         survey = self.last.survey if self.last is not None else None
-        member = survey.cluster.node(name) if survey is not None and survey.cluster is not None else None
-        return member is not None and member.online
+        node = survey.cluster.node(name) if survey is not None and survey.cluster is not None else None
+        return node is not None and node.online
 
     async def serve(self) -> None:
-        """Check periodically, as soon as there are a cluster and credentials."""
+        """Check the cluster periodically until cancelled, as soon as there are a cluster and credentials.
+
+        The next check comes sooner after an incomplete one, and after an operation has changed the cluster.
+        """
         while not self.can_check:
             changed = self._fleet.change_signal.next()
             if not self.can_check:
@@ -148,24 +161,27 @@ class ClusterMonitor:
             before = self._fleet.store.read_cached(departures.affected)
             is_early = trio.current_time() < again_at
             if not self.busy:
-                snapshot = await self.look(is_routine=True)
-                failures = 0 if snapshot.complete else failures + 1
-                if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
-                    await self._learn(snapshot.survey.cluster)
+                report = await self.look(is_routine=True)
+                failures = 0 if report.complete else failures + 1
+                if self._learn and report.survey is not None and report.survey.cluster is not None:
+                    await self._learn(report.survey.cluster)
             pause = min(retry_delay(failures), EVERY) if failures else EVERY
             deadline = min(trio.current_time() + pause, again_at if is_early else math.inf)
             with trio.move_on_at(deadline) as self._pause:
-                await self._nodes_changed(before)
+                await self._wait_for_node_change(before)
                 self._each_node_at = -math.inf
                 again_at = trio.current_time() + AGAIN
 
     def hurry(self) -> None:
-        """End the pause before the next periodic check."""
+        """Start the next periodic check at once, and have it query each node again."""
         self._each_node_at = -math.inf
         self._pause.cancel(reason="a node went offline or came back")
 
-    async def _nodes_changed(self, before: frozenset[str]) -> None:
-        """Wait until an operation has changed the members of the cluster, or their guests."""
+    async def _wait_for_node_change(self, before: frozenset[str]) -> None:
+        """Wait until an operation has finished changing a node of the cluster, or its guests.
+
+        `before` has the nodes that operations were changing at the start.
+        """
         while True:
             changed = self._fleet.change_signal.next()
             changing = self._fleet.store.read_cached(departures.affected)
@@ -175,24 +191,29 @@ class ClusterMonitor:
             await changed.wait()
 
     async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
-        """Run `examine` and report changes in the activity log."""
-        snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
-        await self._report(snapshot)
+        """Check the cluster with `examine`, log the problems that began or ended, and return the report.
+
+        It also records the run of the background job. If the cluster has quorum, it drops the stored guest
+        tasks and final backups that the current guest list makes obsolete.
+        """
+        report = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
+        await self._log_changes(report)
         if self.can_check:
-            await self._fleet.background_jobs.report(SURVEY, error=snapshot.failure)
-        survey = snapshot.survey
+            await self._fleet.background_jobs.report(SURVEY, error=report.failure)
+        survey = report.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
             guests, at = survey.guests, survey.at
             if guests is not None and self._fleet.store.read(guest_orders.counts):
                 await self._fleet.change(lambda change: guest_orders.drop_settled(change.db, guests, at))
             if guests is not None and self._fleet.store.read(final_backup.vmids):
                 await self._fleet.change(lambda change: final_backup.forget_outdated(change.db, guests))
-        return snapshot
+        return report
 
     async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterReport:
-        """Check the cluster, and with `check_ssh` also SSH on every member. Waits for a running check.
+        """Check the cluster, keep the report as `last`, and return it. Nothing goes to the activity log.
 
-        Safe to cancel.
+        With `check_ssh`, also try SSH on every online node. A routine check may reuse earlier data of each
+        node. Waits for a running check. Safe to cancel.
         """
         async with self.lock:
             changing = self._fleet.store.read(departures.changing)
@@ -221,25 +242,33 @@ class ClusterMonitor:
             return self.last
 
     async def _check_fingerprint(self) -> Check:
-        """That of the configuration, which is all that provd can check without credentials."""
+        """Compare the certificate of the configured node with `proxmox.join_fingerprint`.
+
+        That is all that provd can check without credentials.
+        """
         name, section = "proxmox.join_fingerprint", self._connection.confirmed_section
         address = section.existing_node
         assert address is not None
         try:
-            found = await read_fingerprint(address, section.api_port)
+            actual = await read_fingerprint(address, section.api_port)
         except Invalid as exc:
             return warning(name, f"provd could not compare it with the certificate of {address}: {exc}.")
-        if found == section.join_fingerprint or self._access.is_configured(found):
+        if actual == section.join_fingerprint or self._access.is_configured(actual):
             return ok(name, f"{address} has the expected certificate.")
         has_others = len(self._connection.remembered()) > 1
         return (warning if has_others else blocked)(
             name,
-            f"The certificate of {address} does not match {name}. It has {found}.",
+            f"The certificate of {address} does not match {name}. It has {actual}.",
             advice="Compare that with the output of `pvenode cert info` on the node. If it is the same, "
             f"set {name} to it, and restart provd.",
         )
 
     async def _survey(self, *, is_routine: bool) -> tuple[Survey | None, str]:
+        """Read the state of the cluster within a time limit. Return the survey, or None and the error.
+
+        The error is empty without a cluster or credentials. A routine survey reuses the data of each node for
+        `EACH_NODE_EVERY` seconds.
+        """
         if not self.can_check:
             return None, ""
         earlier = self.last.survey if self.last is not None else None
@@ -252,45 +281,52 @@ class ClusterMonitor:
                 return None, str(exc)
         return None, f"it did not respond within {SURVEY_SECONDS:.0f} s"
 
-    async def _report(self, snapshot: ClusterReport) -> None:
+    async def _log_changes(self, report: ClusterReport) -> None:
         """Add an activity row for each problem that appeared or ended since the last check."""
-        if snapshot.settled is not None:
-            found = dict(troubles(snapshot.settled))
+        if report.settled is not None:
+            problems = dict(troubles(report.settled))
         else:  # the other problems are unknown
-            found = dict(self._reported)
-            if snapshot.failure:
-                began_now = f"the cluster is unreachable: {snapshot.failure}"
-                found[UNREACHABLE] = (began_now, "the cluster is reachable again")
-        began = [found[key][0] for key in found if key not in self._reported]
-        ended = [self._reported[key][1] for key in self._reported if key not in found]
-        self._reported = found
-        for message, level in [(one, Level.WARNING) for one in began] + [(one, Level.INFO) for one in ended]:
+            problems = dict(self._reported)
+            if report.failure:
+                began_now = f"the cluster is unreachable: {report.failure}"
+                problems[UNREACHABLE] = (began_now, "the cluster is reachable again")
+        began = [problems[key][0] for key in problems if key not in self._reported]
+        ended = [self._reported[key][1] for key in self._reported if key not in problems]
+        self._reported = problems
+        for message, level in [(text, Level.WARNING) for text in began] + [
+            (text, Level.INFO) for text in ended
+        ]:
             await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
 
     async def _check_ssh(self, cluster: Cluster) -> Mapping[str, SshFailed | None] | None:
-        """The errors of SSH logins on all online members; None for successful ones."""
+        """Try an SSH login on all online nodes at once, and return each one's error, or None for a success.
+
+        Returns None if provd has no SSH key.
+        """
         key = self._access.credentials.key
         if key is None:
             return None
         online = {node.name.lower() for node in cluster.nodes if node.online}
         results: dict[str, SshFailed | None] = {}
 
-        async def try_ssh(member: KnownNode) -> None:
-            results[member.name] = SshFailed(f"no response within {SSH_SECONDS:.0f} s")
+        async def try_ssh(node: KnownNode) -> None:
+            """Record the result of the SSH login on one node. A timeout counts as an error."""
+            results[node.name] = SshFailed(f"no response within {SSH_SECONDS:.0f} s")
             with trio.move_on_after(SSH_SECONDS):
-                results[member.name] = await self._try_ssh(member, key)
+                results[node.name] = await self._try_ssh(node, key)
 
         async with trio.open_nursery() as nursery:
-            for member in self._connection.remembered():
-                if member.name.lower() in online:
-                    nursery.start_soon(try_ssh, member)
+            for known in self._connection.remembered():
+                if known.name.lower() in online:
+                    nursery.start_soon(try_ssh, known)
         return results
 
-    async def _try_ssh(self, member: KnownNode, key: KeyPair) -> SshFailed | None:
+    async def _try_ssh(self, node: KnownNode, key: KeyPair) -> SshFailed | None:
+        """Log in to the node and run `true`. Return the error, or None if that works."""
         try:
-            host_keys = await self._keys.of(member)
-            way = connect(member.address, self._ssh.port, self._ssh.user, key, host_keys)
-            async with way as session:
+            host_keys = await self._keys.of(node)
+            connection = connect(node.address, self._ssh.port, self._ssh.user, key, host_keys)
+            async with connection as session:
                 done = await session.run("true")
         except SshFailed as exc:
             return exc
@@ -338,15 +374,18 @@ class SnapshotView(TypedDict):
     checks: Sequence[CheckView]
 
 
-def snapshot_view(snapshot: ClusterReport | None, remembered: Sequence[KnownNode]) -> SnapshotView:
-    """For the API and `provd cluster check -o json`. Unknown values are None."""
-    survey = snapshot.survey if snapshot is not None else None
+def snapshot_view(report: ClusterReport | None, remembered: Sequence[KnownNode]) -> SnapshotView:
+    """Return the report as JSON data for the API and `provd cluster check -o json`.
+
+    Unknown values are None.
+    """
+    survey = report.survey if report is not None else None
     cluster = survey.cluster if survey is not None else None
     return {
-        "asked_at": timestamp(snapshot.at) if snapshot is not None else None,
+        "asked_at": timestamp(report.at) if report is not None else None,
         "asked": survey.asked if survey is not None else None,
-        "failure": snapshot.failure if snapshot is not None else "",
-        "healthy": healthy(snapshot.checks) if snapshot is not None else None,
+        "failure": report.failure if report is not None else "",
+        "healthy": healthy(report.checks) if report is not None else None,
         "name": cluster.name if cluster is not None else None,
         "quorate": cluster.quorate if cluster is not None else None,
         "frozen": cluster is not None and cluster.is_frozen,
@@ -358,15 +397,16 @@ def snapshot_view(snapshot: ClusterReport | None, remembered: Sequence[KnownNode
         "ha_services": _count(survey.ha_services if survey is not None else None),
         "members": members_view(survey) if survey is not None else [],
         "remembered": [
-            {"name": one.name, "address": one.address, "seen_at": timestamp(one.seen_at)}
-            for one in remembered
+            {"name": node.name, "address": node.address, "seen_at": timestamp(node.seen_at)}
+            for node in remembered
         ],
-        "checks": checks_view(snapshot.checks) if snapshot is not None else [],
+        "checks": checks_view(report.checks) if report is not None else [],
     }
 
 
 def members_view(survey: Survey) -> list[MemberView]:
-    certificates = {one.node: one for one in survey.certificates}
+    """Return the surveyed nodes as JSON data, sorted by name, with votes, release and certificate."""
+    certificates = {certificate.node: certificate for certificate in survey.certificates}
     return [
         {
             "name": node.name,
@@ -384,4 +424,5 @@ def members_view(survey: Survey) -> list[MemberView]:
 
 
 def _count(things: Sequence[object] | None) -> int | None:
+    """Return the length of the sequence, or None if it is None."""
     return len(things) if things is not None else None

@@ -20,6 +20,8 @@ from provd.store.parts import CoreParts
 
 @frozen(kw_only=True, eq=False)
 class ClusterParts:
+    """The long-lived objects of the `cluster` package that other packages use."""
+
     connector: ClusterConnector
     membership_lock: MembershipLock
     gate: Gate
@@ -34,6 +36,7 @@ class ClusterParts:
         power: PowerControl,
         settings: SshPortSetting,
     ) -> "ClusterParts":
+        """Create the package's objects, register them as services for steps, and add its background jobs."""
         config, admin, lock = core.config, proxmox.admin, MembershipLock(core.fleet)
         gate = Gate(proxmox.connection, StopFactsReader(admin), lock)
         old_machines = OldMachines(

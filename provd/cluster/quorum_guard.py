@@ -24,7 +24,10 @@ STABLE_SECONDS = 120
 """The guard ends when the other node has voted for so long."""
 
 JOIN_SECONDS = 3600
-"""The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
+"""`STABLE_SECONDS` for a join, whose undo takes the vote away again.
+
+provd ends that guard itself if it can.
+"""
 
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
@@ -47,12 +50,15 @@ echo $! >"$pid_file"
 def guard_command(
     hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
 ) -> str:
-    """Start the guard on the node that stays."""
+    """Return the shell command that starts the quorum guard on the node that stays.
+
+    `member_votes` are the votes without the host `hostname`, and `votes` are those of that host.
+    """
     return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable_seconds))
 
 
 def release_command() -> str:
-    """End the guard before it acts again."""
+    """Return the shell command that ends the quorum guard before it acts again, by removing its PID file."""
     return shell(f"rm -f {_PID_FILE}")
 
 
@@ -64,17 +70,18 @@ async def guard_quorum(
     *,
     is_joining: bool = False,
 ) -> None:
-    """Start the guard if the cluster will need the votes of the host, which is about to leave or to join.
+    """Start the quorum guard on the only other node, if that will need the votes of the host.
 
-    If it does not start, this raises `ClusterFailed` in a cluster with HA, and only warns in others.
+    The host is about to leave or to join. If the guard does not start, this raises `ClusterFailed` in a
+    cluster with HA, and only warns in others.
     """
     hostname = context.operation.hostname
-    if (member := _dependent_node(cluster, hostname, votes)) is None:
+    if (other := _dependent_node(cluster, hostname, votes)) is None:
         return
     member_votes = cluster.without_node(hostname).expected_votes
     if votes > member_votes and not is_joining and not cluster.quorate:
         raise ClusterFailed(
-            f"{hostname} runs but is cut off from {member}, and has quorum alone. Repair its corosync link"
+            f"{hostname} runs but is cut off from {other}, and has quorum alone. Repair its corosync link"
         )
     seconds = JOIN_SECONDS if is_joining else STABLE_SECONDS
     command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=seconds)
@@ -83,16 +90,16 @@ async def guard_quorum(
     except ClusterFailed as exc:
         error = exc
     else:
-        message = f"{member} keeps its quorum without {hostname}, also if provd stops"
+        message = f"{other} keeps its quorum without {hostname}, also if provd stops"
         await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
         return
     if await admin.uses_ha(context.password, avoid=hostname):
         raise ClusterFailed(
-            f"HA would reset {member} without quorum; provd needs a shell there to prevent it: {error}"
+            f"HA would reset {other} without quorum; provd needs a shell there to prevent it: {error}"
         ) from error
     message = (
-        f"{member} has no quorum while {hostname} does not vote. If that lasts, switch {hostname} off, and "
-        f"run `pvecm expected {member_votes}` on {member}. provd could not prepare that: {error}"
+        f"{other} has no quorum while {hostname} does not vote. If that lasts, switch {hostname} off, and "
+        f"run `pvecm expected {member_votes}` on {other}. provd could not prepare that: {error}"
     )
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
 
@@ -101,7 +108,7 @@ async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster:
     """End the guard after a join. From then on, only the owner decides whether a missing node is off."""
     hostname = context.operation.hostname
     entry = cluster.node(hostname)
-    if entry is None or (member := _dependent_node(cluster, hostname, entry.votes)) is None:
+    if entry is None or (other := _dependent_node(cluster, hostname, entry.votes)) is None:
         return
     try:
         await admin.run_in_any_shell(release_command(), avoid=hostname, password=context.password)
@@ -109,7 +116,7 @@ async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster:
         failure = str(exc)
     else:
         return
-    message = f"for up to an hour, {member} may still lower its expected votes if {hostname} fails: {failure}"
+    message = f"for up to an hour, {other} may still lower its expected votes if {hostname} fails: {failure}"
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
 
 

@@ -1,4 +1,4 @@
-"""Lets Ceph do without a member, and brings the member's services back."""
+"""Stops the Ceph services of a node before it leaves, and brings them back afterwards."""
 
 from collections.abc import Iterator, Sequence
 from functools import partial
@@ -22,15 +22,22 @@ NOOUT_IS_SET = "Ceph has `noout` set for it, and does not replace its data."
 
 
 async def _services(context: Context) -> CephServices:
-    """Snapshots of earlier releases have them only among their files."""
-    snapshot = context.snapshot
-    if snapshot is not None and snapshot.facts.ceph.release:
-        return snapshot.facts.ceph
-    old = await context.services[SystemReader].settings(context, snapshot)
+    """Return the Ceph services that the node had, from its configuration backup.
+
+    Backups by earlier releases of provd have them only among their files.
+    """
+    backup = context.snapshot
+    if backup is not None and backup.facts.ceph.release:
+        return backup.facts.ceph
+    old = await context.services[SystemReader].settings(context, backup)
     return old.ceph if old is not None else CephServices()
 
 
 async def _stop(context: Context) -> str:
+    """Wait until Ceph can do without the node, then set `noout` and remove its monitor, manager and MDS.
+
+    The OSDs stay on their disks. Both changes are recorded as unfinished steps first.
+    """
     node, services = context.node, await _services(context)
     osds = await until_ceph_agrees(context)
     async with context.services.admin.open_node(node) as session:
@@ -44,12 +51,13 @@ async def _stop(context: Context) -> str:
 
 
 async def until_ceph_agrees(context: Context) -> Sequence[str]:
-    """Returns the OSDs of the member."""
+    """Wait for earlier operations on Ceph nodes, and until this node is ok to stop. Return its OSDs."""
     await context.services[Gate].wait_for_turn(context, earlier_ceph_turn)
     return await context.services[Gate].wait_for_ceph(await context.with_password())
 
 
 async def _end_noout(context: Context) -> None:
+    """Clear Ceph's `noout` flag for the node, if provd has set it. Raises `Incomplete` if that fails."""
     if not context.has_unfinished(END_NOOUT.name):
         return
     try:
@@ -63,28 +71,33 @@ async def _end_noout(context: Context) -> None:
 
 
 async def _undo_stop(context: Context) -> str | None:
-    left = None
+    """Clear `noout`, and create the node's Ceph daemons again if it still has its old system.
+
+    Returns the error if `noout` could not be cleared.
+    """
+    error = None
     try:
         await _end_noout(context)
         await context.resolve(END_NOOUT.name)
     except Incomplete as exc:
-        left = str(exc)
+        error = str(exc)
     if not _can_restart(context):
-        return left
+        return error
     if daemons := (await _services(context)).daemons:
         async with context.services.admin.open_node(context.node) as session:
             await ceph.create_daemons(session.run, daemons)
         message = f"{context.node} has its Ceph services again: {', '.join(daemons)}"
         await context.report(Event.CLUSTER_UNDO, message)
     # The OSDs of a half-restored system did not run before this operation either.
-    snapshot = context.snapshot
-    was_whole = snapshot is not None and snapshot.operation_id == context.operation.id
+    backup = context.snapshot
+    was_whole = backup is not None and backup.operation_id == context.operation.id
     if was_whole and await context.services[ClusterLeave].is_listed(context):
         await context.resolve(START_CEPH.name)
-    return left
+    return error
 
 
 def _can_restart(context: Context) -> bool:
+    """Whether provd has stopped the node's Ceph services, and the node has neither left nor been erased."""
     return (
         context.has_unfinished(START_CEPH.name)
         and not context.has_left
@@ -93,6 +106,7 @@ def _can_restart(context: Context) -> bool:
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences that tell the owner what a cancellation does about `noout` and the Ceph daemons."""
     if context.has_unfinished(END_NOOUT.name):
         yield (
             f"provd clears `noout` for {context.node}. If its OSDs do not come back, Ceph copies their data "
@@ -103,6 +117,10 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _start(context: Context) -> str:
+    """Restore the node's earlier Ceph services, clear `noout`, and add the step that waits for Ceph.
+
+    If the old system had no Ceph services, only clear `noout`.
+    """
     services = await _services(context)
     if not services.release:
         await _end_noout(context)
@@ -120,6 +138,7 @@ async def _start(context: Context) -> str:
 
 
 async def _wait(context: Context) -> str:
+    """Wait until Ceph is healthy, and return its health. Raises `Incomplete` if it does not recover."""
     try:
         if context.has_unfinished(START_CEPH.name):
             raise ProfileFailed(f"Ceph cannot recover until the services of {context.node} run")
@@ -135,7 +154,7 @@ STOP_CEPH = Step(
     title="Stop its Ceph services",
     do=_stop,
     is_irreversible=True,
-    when=lambda it: it.options.safeguards.ceph,
+    when=lambda situation: situation.options.safeguards.ceph,
     undo=Undo(_undo_stop, 30),
     on_cancel=_on_cancel,
 )
@@ -143,13 +162,17 @@ START_CEPH = Step(
     name="start_ceph",
     title="Start its Ceph services",
     do=_start,
-    when=lambda it: it.joins and (it.options.safeguards.ceph or "start_ceph" in it.owed),
+    when=lambda situation: (
+        situation.joins and (situation.options.safeguards.ceph or "start_ceph" in situation.owed)
+    ),
     restores=True,
 )
 WAIT_FOR_CEPH = Step(
     name="wait_for_ceph",
     title="Wait until Ceph is healthy",
     do=_wait,
-    when=lambda it: START_CEPH.when(it) or (it.joins and "wait_for_ceph" in it.owed),
+    when=lambda situation: (
+        START_CEPH.when(situation) or (situation.joins and "wait_for_ceph" in situation.owed)
+    ),
 )
 END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)

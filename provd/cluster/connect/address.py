@@ -1,4 +1,4 @@
-"""Finds the member that an operator means, and its certificate. Nothing secret is sent."""
+"""Resolves the node address that an operator has entered, and reads its certificate. No secret is sent."""
 
 import socket
 from ipaddress import ip_address
@@ -13,10 +13,14 @@ from provd.proxmox.api.client import CertificateChanged, check_certificate
 
 SECONDS = 15.0
 NO_CERTIFICATE = "00" * 32
+"""A fingerprint that no certificate has, so that the mismatch reveals the real one."""
 
 
 def parse_address(text: str, port: int) -> str:
-    """The name or IP address in `text`, which can be the URL of the web interface. Raises `Invalid`."""
+    """Return the host name or IP address in `text`, which can be the URL of the web interface.
+
+    Raises `Invalid` if it is malformed, or names a port other than `port`.
+    """
     text = text.strip()
     try:
         return str(ip_address(text))
@@ -38,12 +42,12 @@ def parse_address(text: str, port: int) -> str:
 
 
 async def resolve(text: str, port: int) -> IPAddress:
-    """IPv4 if the name has both kinds of addresses. Raises `Invalid`."""
+    """Resolve a host name, IP address or URL to an IP address, and prefer IPv4. Raises `Invalid`."""
     name = parse_address(text, port)
     try:
         with trio.fail_after(SECONDS):
             found = await trio.socket.getaddrinfo(name, port, type=socket.SOCK_STREAM)
-        return machine_address(str(min(found, key=lambda one: one[0] != socket.AF_INET)[4][0]))
+        return machine_address(str(min(found, key=lambda info: info[0] != socket.AF_INET)[4][0]))
     except (OSError, UnicodeError, trio.TooSlowError) as exc:
         raise Invalid(f"provd cannot resolve the name {name[:80]}: enter its IP address", "address") from exc
     except Invalid as exc:
@@ -51,7 +55,10 @@ async def resolve(text: str, port: int) -> IPAddress:
 
 
 async def read_fingerprint(address: IPAddress, port: int) -> str:
-    """The SHA-256 of the certificate at this address. Raises `Invalid` if there is none."""
+    """Return the SHA-256 fingerprint of the TLS certificate at this address.
+
+    Raises `Invalid` if none is served.
+    """
     problem = f"{address} did not respond within {SECONDS:.0f} s"
     with trio.move_on_after(SECONDS):
         try:

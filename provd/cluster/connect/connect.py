@@ -41,13 +41,15 @@ UNDO_SECONDS = 45.0
 DISCONNECTED = "the cluster was disconnected. Destroy it in Proxmox VE"
 WRITE_SECONDS = 10.0
 REVOKE_SECONDS = 45.0
-"""For each member."""
+"""Time limit for the removal of token and key, for each node that is tried."""
 
 
 class SshPortSetting(Protocol):
     """The part of provd's stored settings that a connection can change."""
 
-    async def use_ssh_port(self, port: int, *, by: str) -> None: ...
+    async def use_ssh_port(self, port: int, *, by: str) -> None:
+        """Store `port` as the SSH port of the nodes. `by` is the user who causes the change."""
+        ...
 
 
 @frozen(kw_only=True)
@@ -67,18 +69,23 @@ class ConnectRequest:
 
 @frozen(eq=False)
 class RootLogin:
+    """A session as root@pam on one node, with the request that opened it and the node's cluster status."""
+
     request: ConnectRequest
     address: IPAddress
     root: ApiClient
     status: ClusterStatus
 
     def member(self, at: datetime) -> KnownNode:
+        """Return the node of this login as a `KnownNode` that was seen at `at`."""
         name, fingerprint = self.root.node_name, self.request.fingerprint
         return KnownNode(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
 
 
 @frozen(kw_only=True, eq=False)
 class ClusterConnector:
+    """Connects provd to an existing cluster and disconnects it, one request at a time."""
+
     config: Config
     access: ClusterAccess
     connection: ClusterConnection
@@ -89,22 +96,32 @@ class ClusterConnector:
 
     @property
     def is_busy(self) -> bool:
+        """Whether a request is connecting or disconnecting a cluster."""
         return self._lock.locked()
 
     @property
     def verifier(self) -> Verifier:
+        """A `Verifier` that tries credentials on nodes, with the current SSH and API ports."""
         return Verifier(ssh=self.config.ssh, api_port=self.config.proxmox.api_port, node_keys=self.node_keys)
 
     async def find(self, address: str) -> tuple[IPAddress, str]:
-        """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
+        """Resolve a node's address, and return its IP address and the fingerprint of its certificate.
+
+        Raises `Invalid` if it cannot be reached. Raises `Conflict` if provd is connected already, or the
+        configured node has an unknown certificate.
+        """
         self._require_no_cluster()
         ip = await self._resolve(address)
-        found = await read_fingerprint(ip, self.config.proxmox.api_port)
-        if ip == self.config.proxmox.existing_node and not self.access.is_configured(found):
-            raise self._other_cluster(ip, found)
-        return ip, found
+        fingerprint = await read_fingerprint(ip, self.config.proxmox.api_port)
+        if ip == self.config.proxmox.existing_node and not self.access.is_configured(fingerprint):
+            raise self._other_cluster_error(ip, fingerprint)
+        return ip, fingerprint
 
     async def _resolve(self, address: str) -> IPAddress:
+        """Return the IP address for `address`, or `proxmox.existing_node` if it is empty.
+
+        Raises `Invalid`.
+        """
         if address:
             return await resolve(address, self.config.proxmox.api_port)
         if self.config.proxmox.existing_node is None:
@@ -112,13 +129,18 @@ class ClusterConnector:
         return self.config.proxmox.existing_node
 
     async def _known_fingerprint(self, address: str) -> str:
+        """Return the node's fingerprint if provd knows it from the configured cluster.
+
+        Otherwise raise `Invalid`, which asks the operator for one.
+        """
         if self.access.configured_fingerprint:
-            _, found = await self.find(address)
-            if self.access.is_configured(found):
-                return found
+            _, fingerprint = await self.find(address)
+            if self.access.is_configured(fingerprint):
+                return fingerprint
         raise _missing("fingerprint", "`pvenode cert info` shows it on that node")
 
-    def _other_cluster(self, address: IPAddress, fingerprint: str) -> Conflict:
+    def _other_cluster_error(self, address: IPAddress, fingerprint: str) -> Conflict:
+        """Return the error for a node whose certificate is not known to belong to the configured cluster."""
         return Conflict(
             f"{address} has the certificate {fingerprint}, and provd cannot confirm that it belongs to the "
             f"cluster that {self.config.source} names. Compare it with the output of `pvenode cert info` on "
@@ -128,7 +150,10 @@ class ClusterConnector:
 
     @asynccontextmanager
     async def log_in(self, request: ConnectRequest) -> AsyncIterator[RootLogin]:
-        """It changes nothing. Raises `Invalid`, `Conflict` and `ClusterFailed`."""
+        """Log in to the requested node as root@pam, and yield the session while holding the connector's lock.
+
+        It changes nothing. Raises `Invalid`, `Conflict` and `ClusterFailed`.
+        """
         port = self.config.proxmox.api_port
         if not request.fingerprint:
             request = evolve(request, fingerprint=await self._known_fingerprint(request.address))
@@ -141,11 +166,15 @@ class ClusterConnector:
             if self.access.configured_fingerprint:
                 listed = (request.fingerprint, *(await root.fingerprints()).values())
                 if not any(map(self.access.is_configured, listed)):
-                    raise self._other_cluster(address, request.fingerprint)
+                    raise self._other_cluster_error(address, request.fingerprint)
             yield RootLogin(request, address, root, await root.status())
 
     async def connect(self, login: RootLogin, by: str) -> None:
-        """Within `log_in`. Raises `Conflict` before anything has changed, and `ClusterFailed`."""
+        """Create provd's SSH key and API token in the cluster, and store the connection.
+
+        Call it within `log_in`. A single node first becomes a cluster of one. After a failure, key and token
+        are removed again. Raises `Conflict` before anything has changed, and `ClusterFailed`.
+        """
         root, address = login.root, login.address
         name, new = await _cluster_of(root, login.status, login.request.create_cluster)
         user = self.access.own_user
@@ -168,7 +197,7 @@ class ClusterConnector:
         try:
             granted = await grant.run()
             await self._use_port(granted.port, by)
-            await self.fleet.change(lambda one: self._save(one, name, login, grant, granted))
+            await self.fleet.change(lambda change: self._save(change, name, login, grant, granted))
             is_saved = True
         except (ClusterFailed, Conflict, StoreError) as exc:
             failure = exc
@@ -185,17 +214,22 @@ class ClusterConnector:
             raise failure
 
     async def _use_port(self, port: int, by: str) -> None:
+        """Save the SSH port that has worked in provd's settings.
+
+        Raises `Conflict` if it cannot be changed.
+        """
         try:
             await self.settings.use_ssh_port(port, by=by)
         except Invalid as exc:
             raise Conflict(f"its SSH port is {port}, but {exc}, and restart provd") from exc
 
     def _save(self, change: Change, name: str, login: RootLogin, grant: Grant, granted: Granted) -> None:
+        """Store the cluster with its token and key, and remember the login's node as its only known node."""
         require_no_operations(change.db)
         node = grant.root.node_name
         self.access.plan(change.db, name, None, grant.key)
         self.access.set_created(change.db, grant.address, login.request.fingerprint, granted.token)
-        nodes.forget(change.db, [one.name for one in nodes.everyone(change.db)])
+        nodes.forget(change.db, [known.name for known in nodes.everyone(change.db)])
         nodes.remember(change.db, [login.member(change.at)])
         nodes.pin_host_keys(change.db, node, granted.host_keys)
         message = f"connected to the cluster {name} via {node}, with the API token {granted.token.name}"
@@ -229,13 +263,16 @@ class ClusterConnector:
                     ],
                 )
 
-            left += [f"Destroy the {one.machine}, which a test has left" for one in tests]
+            left += [f"Destroy the {test.machine}, which a test has left" for test in tests]
             left += self.fleet.store.read(not_undone)
 
             def write(change: Change) -> None:
+                """Forget the cluster and the machines that self-tests have left, and log that."""
                 forget_cluster(change, self.access.configured_fingerprint)
-                for one in tests:
-                    selftests.set_cleanup_result(change.db, one.operation_id, is_gone=True, note=DISCONNECTED)
+                for test in tests:
+                    selftests.set_cleanup_result(
+                        change.db, test.operation_id, is_gone=True, note=DISCONNECTED
+                    )
                 result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
                 change.note(
                     NewActivity(
@@ -251,19 +288,23 @@ class ClusterConnector:
             return left
 
     async def _revoke(self, key: KeyPair, token: ApiToken) -> list[str]:
-        """The error of each member, unless one of them has done it."""
+        """Remove token and key through the first known node that can do it.
+
+        Returns an empty list on success, and otherwise the error of each node.
+        """
         failures = []
-        for member in self.connection.remembered():
+        for node in self.connection.remembered():
             try:
                 with trio.fail_after(REVOKE_SECONDS):
-                    await revoke(self.verifier, member, key, token)
+                    await revoke(self.verifier, node, key, token)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
-                failures.append(str(exc) or f"{member.name} did not respond")
+                failures.append(str(exc) or f"{node.name} did not respond")
             else:
                 return []
         return failures or ["provd knows no node"]
 
     def _require_no_cluster(self) -> None:
+        """Raise `Conflict` if provd has a cluster already, by credential files or a stored connection."""
         if self.access.is_set_by_files:
             raise Conflict(
                 f"provd already has access to the cluster at {self.config.proxmox.existing_node}, with the "
@@ -274,10 +315,12 @@ class ClusterConnector:
             raise Conflict(f"provd is connected to the cluster {row.name}. Disconnect it first")
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
+        """Add an entry to the activity log."""
         await self.fleet.note(NewActivity(event=event, message=message, level=level))
 
 
 def _missing(name: str, advice: str) -> Invalid:
+    """Return the validation error for the missing request field `name`."""
     reason = f"is missing; {advice}"
     return Invalid(f"{name}: {reason}", name, [((name,), reason)])
 
@@ -285,7 +328,10 @@ def _missing(name: str, advice: str) -> Invalid:
 async def _cluster_of(
     root: ApiClient, status: ClusterStatus, new_name: str | None
 ) -> tuple[str, ClusterOfOne | None]:
-    """Its name, and the plan if it has to be created. Raises `Conflict` if provd cannot use it."""
+    """Return the name of the node's cluster, and the plan to create it if the node is in none.
+
+    Raises `Conflict` if provd cannot use it, for example without quorum.
+    """
     if status.name is None:
         new = await ClusterOfOne.plan(root, status, new_name)
         return new.name, new

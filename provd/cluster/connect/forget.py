@@ -21,15 +21,19 @@ from provd.store.updates import rollouts, schedule
 
 
 def require_no_operations(db: Db) -> None:
-    """Raises `Conflict`. An operation must not see another cluster than the one that it has started with."""
-    if waiting := ", ".join(one.hostname for one in operations.active(db)):
+    """Raise `Conflict` if any operation is active.
+
+    An operation must not see another cluster than the one that it has started with.
+    """
+    if waiting := ", ".join(operation.hostname for operation in operations.active(db)):
         raise Conflict(f"cancel the operations of these hosts first: {waiting}")
 
 
 def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
-    """The machines of its members stay known, so that none is erased unchecked.
+    """Delete what provd has stored about the cluster: credentials, nodes, rollouts, schedule and forecast.
 
-    A cluster that the configuration names keeps its accounts and certificates.
+    The machines of its nodes stay known, so that none is erased unchecked. A cluster that the configuration
+    names keeps its accounts and certificates.
     """
     created_cluster.forget(change.db)
     accounts.follow_cluster(change.db, configured_fingerprint)
@@ -37,7 +41,7 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     rollouts.end(change.db, change.at)  # it would go on with the next cluster
     schedule.remove(change.db)
     schedule.end_run(change.db, RunResult.UNFINISHED, "the cluster was removed from provd", change.at)
-    nodes.forget(change.db, [one.name for one in nodes.everyone(change.db)])
+    nodes.forget(change.db, [node.name for node in nodes.everyone(change.db)])
     imported_nodes.replace_all(change.db, ())
     infrastructure_guests.forget(change.db)
     forecast.forget(change.db)

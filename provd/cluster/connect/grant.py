@@ -1,6 +1,6 @@
 """Creates provd's SSH key and API token in a cluster, with one login as root.
 
-No API call installs an SSH key, so the shell of the web interface does it. That shell also tells the member's
+No API call installs an SSH key, so the shell of the web interface does it. That shell also reports the node's
 SSH host keys, so the certificate that the operator has accepted vouches for them.
 """
 
@@ -33,6 +33,8 @@ TOKEN_SECONDS = 90.0
 
 @frozen(kw_only=True)
 class Granted:
+    """The result of a `Grant`: the new API token, the node's SSH host keys, and the SSH port that works."""
+
     token: ApiToken
     host_keys: Sequence[str]
     port: int
@@ -40,34 +42,38 @@ class Granted:
 
 @define(kw_only=True, eq=False)
 class Grant:
-    """One attempt. It remembers what `undo` has to remove."""
+    """One attempt to create provd's SSH key and API token. It remembers what `undo` has to remove."""
 
     root: ApiClient
-    """Logged in as root@pam."""
+    """The API client, logged in as root@pam."""
     address: IPAddress
     ssh: SshSection
     key: KeyPair
     user: str
     new_cluster: ClusterOfOne | None = None
-    """It is created before the user. `undo` leaves it."""
+    """The cluster to create before the user, if the node is in none. `undo` does not remove it."""
     _has_logged_in: bool = False
     _may_have_key: bool = False
     _may_have_user: bool = False
 
     async def run(self) -> Granted:
-        """Returns when both the key and the token have worked. Raises `ClusterFailed`."""
+        """Install the SSH key, create the API token over SSH, and verify both. Raises `ClusterFailed`."""
         self._may_have_key = True
         done = await run_as_root(self.root, commands.add_key_command(self.key))
         host_keys = commands.parse_host_keys(done.stdout)
         if done.exit_status != 0 or not host_keys:
-            said = one_line(done.stdout) or "no output"
-            raise ClusterFailed(f"the SSH key could not be added on {self.root.node_name}: {said}")
-        port, token = await self._on_any_port(host_keys)
+            output = one_line(done.stdout) or "no output"
+            raise ClusterFailed(f"the SSH key could not be added on {self.root.node_name}: {output}")
+        port, token = await self._add_token_on_any_port(host_keys)
         await ApiClient(self.root.name, self.root.client).use_token(token)
         return Granted(token=token, host_keys=host_keys, port=port)
 
-    async def _on_any_port(self, host_keys: Sequence[str]) -> tuple[int, ApiToken]:
-        """The configured port comes first. If provd cannot log in there, it asks the node for others."""
+    async def _add_token_on_any_port(self, host_keys: Sequence[str]) -> tuple[int, ApiToken]:
+        """Create the API token over SSH, and return the port that has worked and the token.
+
+        The configured port comes first. If provd cannot log in there, it asks the node for others. Raises
+        `ClusterFailed` if none works.
+        """
         ports, errors = [self.ssh.port], list[str]()
         while len(errors) < len(ports) and not self._has_logged_in:
             port = ports[len(errors)]
@@ -88,26 +94,30 @@ class Grant:
         )
 
     async def _add_token(self, port: int, host_keys: Sequence[str]) -> ApiToken:
+        """Log in by SSH on `port`, create the cluster if that is planned, then add the user and token."""
         with trio.fail_after(LOGIN_SECONDS) as limit:
-            async with connect(str(self.address), port, self.ssh.user, self.key, host_keys) as way:
+            async with connect(str(self.address), port, self.ssh.user, self.key, host_keys) as session:
                 self._has_logged_in = True
                 limit.relative_deadline = math.inf
                 if self.new_cluster is not None:
-                    await self.new_cluster.create(self.root, way)
+                    await self.new_cluster.create(self.root, session)
                 limit.relative_deadline = TOKEN_SECONDS
                 self._may_have_user = True
-                return await create_token(way, self.user)
+                return await create_token(session, self.user)
 
     @property
     def leftovers(self) -> list[str]:
-        """What may be in the cluster, with the way to remove it."""
+        """Sentences about the user and the SSH key if they may remain, and how to remove them."""
         return [
             *([user_remains(self.user)] if self._may_have_user else []),
             *([key_remains(self.key)] if self._may_have_key else []),
         ]
 
     async def undo(self) -> None:
-        """Remove what `run` has created. `leftovers` has the rest."""
+        """Try to remove the user and the SSH key that `run` has created.
+
+        `leftovers` lists what may remain.
+        """
         if self._may_have_user:
             self._may_have_user = not await self._remove_user()
         if self._may_have_key:
@@ -118,7 +128,10 @@ class Grant:
             self._may_have_key = done.exit_status != 0
 
     async def _remove_user(self) -> bool:
-        """Whether it is gone. The status of the deletion does not tell, because it may never have existed."""
+        """Delete provd's user and its token, and return whether the user is gone.
+
+        The status of the deletion does not tell, because the user may never have existed.
+        """
         try:
             await self.root.send("DELETE", f"/access/users/{self.user}/token/{commands.TOKEN_ID}")
             await self.root.send("DELETE", f"/access/users/{self.user}")

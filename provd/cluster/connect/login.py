@@ -18,33 +18,42 @@ KINDS = {
     "recovery": ("a recovery key of Proxmox VE", r"[0-9a-f]{4}(-[0-9a-f]{4}){3}"),
     "yubico": ("a Yubico OTP", r"[a-z.]{32,64}"),
 }
-"""Those that can be typed. WebAuthn only works on the pages of Proxmox VE itself."""
+"""The second factors that can be typed, each with its description and the pattern of its codes.
+
+WebAuthn only works on the pages of Proxmox VE itself.
+"""
 
 FIELD = "second_factor"
 
 
-async def log_in(member: ApiClient, password: Secret, second_factor: Secret | None) -> None:
-    """As root@pam. Raises `Invalid` for what the operator has entered, and `ClusterFailed`."""
+async def log_in(client: ApiClient, password: Secret, second_factor: Secret | None) -> None:
+    """Log the API client in as root@pam, with the second factor if the account has one.
+
+    Raises `Invalid` for a wrong password, code or fingerprint, and `ClusterFailed`.
+    """
     try:
-        ticket = await member.request_ticket(password)
+        ticket = await client.request_ticket(password)
     except CertificateChanged as exc:
         raise Invalid(
-            f"{member.name} has the fingerprint {exc.actual}, not {exc.expected}. The password was not sent",
+            f"{client.name} has the fingerprint {exc.actual}, not {exc.expected}. The password was not sent",
             "fingerprint",
         ) from exc
     if ticket is None:
-        raise Invalid(f"{member.name} rejected the password of root@pam", "password")
+        raise Invalid(f"{client.name} rejected the password of root@pam", "password")
     if ticket.NeedTFA:
-        ticket = await member.request_ticket(respond(ticket, second_factor), challenge=ticket.ticket)
+        ticket = await client.request_ticket(respond(ticket, second_factor), challenge=ticket.ticket)
     if ticket is None:
         raise Invalid(
-            f"the password is right, but {member.name} rejected the second factor. Try a new code", FIELD
+            f"the password is right, but {client.name} rejected the second factor. Try a new code", FIELD
         )
-    member.use_ticket(ticket)
+    client.use_ticket(ticket)
 
 
 def respond(challenge: Ticket, second_factor: Secret | None) -> Secret:
-    """Raises `Invalid` for a code that cannot be right, because Proxmox VE counts wrong ones."""
+    """Return the `KIND:CODE` response to a two-factor challenge.
+
+    Raises `Invalid` for a code that is missing or cannot be right, because Proxmox VE counts wrong ones.
+    """
     kinds = offered(challenge)
     if not kinds:
         raise Invalid(
@@ -58,18 +67,22 @@ def respond(challenge: Ticket, second_factor: Secret | None) -> Secret:
 
 
 def response_to(challenge: Ticket, second_factor: Secret) -> Secret | None:
-    """None: the code has the form of no kind that the account has."""
+    """Return the code as `KIND:CODE`, or None if it has the form of no second factor that the account has."""
     code = "".join(second_factor.reveal().split()).lower()
     kind = next((kind for kind in offered(challenge) if re.fullmatch(KINDS[kind][1], code)), None)
     return Secret(f"{kind}:{code}") if kind is not None else None
 
 
 def describe(kinds: Iterable[str]) -> str:
+    """Return the descriptions of these kinds of second factors, joined with "or", for a prompt."""
     return " or ".join(KINDS[kind][0] for kind in kinds)
 
 
 def offered(ticket: Ticket) -> list[str]:
-    """All kinds, if the ticket has another form than the known one."""
+    """Return the kinds of second factors that the challenge ticket offers and that can be typed.
+
+    Returns all such kinds if the ticket has an unknown format.
+    """
     found = re.match(r"PVE:!tfa!([^:]*):", ticket.ticket)
     try:
         challenge = json.loads(unquote(found[1])) if found else None

@@ -22,14 +22,22 @@ _SCRIPT = files(__package__).joinpath("single_node.sh").read_text()
 
 @frozen(kw_only=True)
 class ClusterOfOne:
+    """The plan to turn a standalone node into a cluster of one."""
+
     name: str
     link: IPAddress
-    """That of the node's host name, as Proxmox VE would choose. provd may reach it through a VPN."""
+    """The address for corosync: that of the node's host name, as Proxmox VE would choose.
+
+    provd may reach the node through a VPN.
+    """
 
     @classmethod
     async def plan(cls, root: ApiClient, status: ClusterStatus, name: str | None) -> "ClusterOfOne":
-        """`name` is the owner's consent. Raises `Conflict`, and changes nothing."""
-        # A member whose corosync does not run reports the same status as a single node.
+        """Check that a standalone node can become a cluster, and return the plan. It changes nothing.
+
+        Raises `Conflict` if it cannot. `name` is the owner's consent: without it, this raises `NeedsAnswer`.
+        """
+        # A node of a cluster whose corosync does not run reports the same status as a single node.
         if await root.config_nodes():
             raise Conflict(
                 f"the node {root.node_name} has a cluster configuration, but corosync does not run. Run "
@@ -49,9 +57,10 @@ class ClusterOfOne:
         return cls(name=name, link=link)
 
     async def create(self, root: ApiClient, session: Session) -> None:
-        """Returns when the API reports the cluster with quorum. Raises `ClusterFailed` and `SshFailed`.
+        """Run `pvecm create` on the node, and wait until the API reports the cluster with quorum.
 
-        The session outlasts the restart of pve-cluster, during which no key or ticket is valid.
+        The SSH session outlasts the restart of pve-cluster, during which no key or ticket is valid. Raises
+        `ClusterFailed` and `SshFailed`.
         """
         with trio.fail_after(CREATE_SECONDS):
             done = await session.run(shell(_SCRIPT, self.name, str(self.link)))

@@ -28,12 +28,14 @@ add_token {USER} {TOKEN_ID}
 
 @frozen(kw_only=True)
 class NewCluster:
+    """What provd needs to reach a new cluster: the first node's fingerprint, and an API token."""
+
     fingerprint: str
     token: ApiToken
 
 
 def create_command(name: str, addresses: Sequence[IPAddress], key: KeyPair) -> str:
-    """Create the cluster, and give provd access to it by `key` and an API token that only reads.
+    """Return the shell command that creates the cluster, and installs `key` and a read-only API token.
 
     `addresses` are those of the host's corosync links.
     """
@@ -42,7 +44,10 @@ def create_command(name: str, addresses: Sequence[IPAddress], key: KeyPair) -> s
 
 
 def parse_created(output: str) -> NewCluster:
-    """Raises `JoinFailed`."""
+    """Return the fingerprint and API token that `create_command` has printed.
+
+    Raises `JoinFailed` if one is missing.
+    """
     fingerprint = re.search(r"=((?:[0-9A-F]{2}:){31}[0-9A-F]{2})$", output, re.MULTILINE)
     token = parse_token(output)
     if fingerprint is None or token is None:

@@ -28,9 +28,10 @@ POLL_SECONDS = 1.0
 
 
 async def begin_first_node(lock: MembershipLock, context: OperationContext, message: str) -> None:
-    """Take the lock for a host that makes a cluster instead of joining one. It is `joining` from now on."""
+    """Take the membership lock for the first host of a cluster, and mark that host `joining`."""
 
     def begin(change: Change) -> None:
+        """Move the host to the state `joining`, unless it is there already."""
         if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
             change.fact(context.host_id, Fact.JOIN_STARTED, message)
 
@@ -40,7 +41,10 @@ async def begin_first_node(lock: MembershipLock, context: OperationContext, mess
 async def wait_until_ready(
     context: OperationContext, find_problem: Callable[[], Awaitable[str | None]]
 ) -> None:
-    """Report each new problem, which can also be a `ClusterFailed`. The caller sets the deadline."""
+    """Poll `find_problem` until it returns None, and log each new problem.
+
+    A `ClusterFailed` counts as a problem. The caller sets the deadline.
+    """
     reported, pauses = "", Pauses(POLL_SECONDS)
     while True:
         try:
@@ -57,23 +61,27 @@ async def wait_until_ready(
 
 @frozen
 class ClusterCreation:
+    """Creates the planned cluster on its first host."""
+
     access: ClusterAccess
     membership_lock: MembershipLock
     admin: ClusterAdmin
 
     async def acquire_lock(self, context: OperationContext) -> None:
-        """The other hosts wait until the first one is done. It is `joining` from now on."""
+        """Take the membership lock, and mark the host `joining`. Other hosts wait until it is done."""
         await begin_first_node(self.membership_lock, context, f"creating the cluster {self._name}")
 
     async def run(self, context: OperationContext, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
-        """Return when the new cluster answers. The caller sets the deadline.
+        """Create the cluster on the host over SSH, store its token, and wait until it answers with quorum.
 
-        `links` are the host's addresses for further corosync links. Raises `ClusterFailed`.
+        `links` are the host's addresses for further corosync links. Raises `ClusterFailed`. The caller sets
+        the deadline.
         """
         key = self.access.credentials.key
         assert key is not None, "provd has a key since the cluster was planned"
 
         async def create(session: Session) -> NewCluster:
+            """Run the script that creates the cluster, and return its fingerprint and token."""
             done = await session.run(create_command(self._name, (ssh.address, *links), key))
             if done.exit_status != 0:
                 raise JoinFailed(
@@ -88,6 +96,7 @@ class ClusterCreation:
             )
 
         async def find_problem() -> str | None:
+            """Return why the host is not yet an online node of a cluster with quorum, or None."""
             return membership_problem(await self.admin.cluster(None), context.operation.hostname, ssh.address)
 
         await wait_until_ready(context, find_problem)
@@ -97,6 +106,7 @@ class ClusterCreation:
 
     @property
     def _name(self) -> str:
+        """The name of the planned cluster. Raises `JoinFailed` if the plan was deleted."""
         created = self.access.created
         if created is None:
             raise JoinFailed(

@@ -7,7 +7,10 @@ from provd.store.recovery import move
 
 
 async def _end(context: Context) -> None:
+    """Log that the node stays on its old disk. The step changes nothing on the node."""
     await context.report(Event.MOVE_ENDED, f"{context.node} stays on its old disk")
 
 
-GO_BACK = Step(name=move.WAITS, title="Keep its old disk", do=_end, when=lambda it: move.WAITS in it.owed)
+GO_BACK = Step(
+    name=move.WAITS, title="Keep its old disk", do=_end, when=lambda situation: move.WAITS in situation.owed
+)

@@ -1,4 +1,4 @@
-"""Migrates the guests of a member to others before it leaves, and back after its rebuild.
+"""Migrates the guests of a node to other nodes before it leaves, and back after its rebuild.
 
 HA moves its own services in maintenance mode. This module does the rest: guests without HA, and services that
 HA leaves where they are. Guests that cannot migrate live are shut down to move, if the operator allows that.
@@ -37,7 +37,7 @@ SHUTDOWN_SECONDS = 300.0
 """How long a guest may take to shut down. provd never forces it."""
 
 SETTLE_SECONDS = 120.0
-"""How long HA may take to act on a request, and a new member to activate its storages."""
+"""How long HA may take to act on a request, and a new node to activate its storages."""
 
 MOVE_IT = "Migrate it yourself, with `qm migrate` or `pct migrate` on its node. Then try again."
 STOP_IT = (
@@ -47,29 +47,39 @@ STOP_IT = (
 
 
 NextMoves = Callable[[Refusals], Awaitable[Sequence[Placement]]]
-"""Returns the guests that still have to go."""
+"""A function that plans the guests that still have to migrate, given the migrations that have failed."""
 Objection = Callable[[Guest], Awaitable[str]]
-"""Returns why a guest must not return to the host although it has a place there. Empty: it may."""
+"""A function that returns why a guest must not return to the host although it fits there, or "" if it may."""
 
 
 class GuestMigration:
+    """Migrates guests away from the node of an operation, and back to it."""
+
     def __init__(self, admin: ClusterAdmin) -> None:
         self._admin = admin
         self._storage_deadline = math.inf
 
     async def move_away(self, context: OperationContext, next_moves: NextMoves) -> None:
-        """Raises `ClusterFailed` as soon as a guest has no place. Those that have moved stay away."""
+        """Migrate the node's guests away one at a time, and record where each one has gone.
+
+        After a failed migration, another target is tried. Raises `ClusterFailed` as soon as a guest has no
+        target. Those that have moved stay away.
+        """
         departure = context.departure
         if departure is None or departure.guests is Guests.STAY:
             return
         may_restart = departure.guests is Guests.RESTART
 
         async def remember(guest: Guest, node: str) -> None:
+            """Store that the guest is on `node`, so that it can be returned later. Empty means unknown."""
             await context.fleet.change(lambda change: _record(change.db, context, guest, node, may_restart))
 
         async def has_stayed(guest: Guest) -> bool:
+            """Whether the guest is still on the operation's node. If so, that is also stored."""
             everything = await self._admin.guests(context.password, avoid=context.node)
-            if is_here := any(one.vmid == guest.vmid and _is_home(context, one) for one in everything):
+            if is_here := any(
+                other.vmid == guest.vmid and _is_on_own_node(context, other) for other in everything
+            ):
                 await remember(guest, context.node)
             return is_here
 
@@ -97,17 +107,22 @@ class GuestMigration:
                 raise _not_migrated(guest, f"{target}: {failure}")
 
     async def require_fit_for_ha(self, context: OperationContext, objection: Objection) -> None:
-        """Raises `ClusterFailed` if HA would move a service back that the host cannot run."""
-        left = set(await self._admin.displaced_from(context.node, context.password))
-        while left and (found := await self._read_away(context, left)):
+        """Raise `ClusterFailed` if HA would return a guest that the host cannot run, once maintenance ends."""
+        unchecked = set(await self._admin.displaced_from(context.node, context.password))
+        while unchecked and (found := await self._read_away(context, unchecked)):
             # If a rule holds a service back, HA leaves it where it is.
             free = evolve(found, services={})
-            placements = plan_return(free, context.node, by_ha=left)
-            _require_places([await _unless(objection, one) for one in placements], may_restart=False)
-            left -= {one.guest.vmid for one in found.each}
+            placements = plan_return(free, context.node, by_ha=unchecked)
+            _require_places(
+                [await _apply_objection(objection, move) for move in placements], may_restart=False
+            )
+            unchecked -= {migration.guest.vmid for migration in found.each}
 
     async def move_back(self, context: OperationContext, objection: Objection) -> None:
-        """Raises `Incomplete` at the end if a guest could not move back."""
+        """Migrate the guests that provd has moved away back to the node.
+
+        Raises `Incomplete` at the end if a guest could not move back.
+        """
         moved = context.store.read(lambda db: unfinished_steps.guests(db, context.host_id))
         if not moved:
             return
@@ -116,9 +131,9 @@ class GuestMigration:
         except ClusterFailed as exc:
             raise context.incomplete(Event.GUEST_STAYS, f"the guests did not migrate back: {exc}") from exc
         failures = []
-        for guest in (one for one in everything if one.vmid in moved):
+        for guest in (guest for guest in everything if guest.vmid in moved):
             try:
-                await self._return(context, guest, objection, may_restart=moved[guest.vmid])
+                await self._return_guest(context, guest, objection, may_restart=moved[guest.vmid])
                 await _forget(context, guest)
             except (ClusterFailed, DeadlinePassed) as exc:
                 await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
@@ -126,14 +141,18 @@ class GuestMigration:
         if failures:
             raise Incomplete("; ".join(failures))
 
-    async def _return(
+    async def _return_guest(
         self, context: OperationContext, guest: Guest, objection: Objection, *, may_restart: bool
     ) -> None:
+        """Migrate one guest back to the operation's node, unless it is there already or is gone.
+
+        Raises `ClusterFailed` if it must not or cannot migrate.
+        """
         found = await self._read_away(context, {guest.vmid})
         if found is None:
             return
         [placement] = plan_return(found, context.node)
-        _require_places([await _unless(objection, placement)], may_restart=may_restart)
+        _require_places([await _apply_objection(objection, placement)], may_restart=may_restart)
         if guest.vmid in found.services and not await self.maintenance_ends(context):
             raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
         if failure := await self._migrate(context, placement):
@@ -146,12 +165,18 @@ class GuestMigration:
         storages: Mapping[str, str],
         shares: Iterable[str],
     ) -> None:
-        """See `migrate_command` for the arguments. Raises `ClusterFailed` and `DeadlinePassed`."""
+        """Migrate one guest to the target of its placement. Raises `ClusterFailed` and `DeadlinePassed`.
+
+        See `migrate_command` for `storages` and `shares`.
+        """
         if failure := await self._migrate(context, placement, storages.items(), shares):
             raise ClusterFailed(f"its migration to {placement.target} failed: {failure}")
 
     async def maintenance_ends(self, context: OperationContext) -> bool:
-        """HA needs two rounds for that. Until then, it drops requests to migrate to the node."""
+        """Wait until HA has taken the node out of maintenance, and return False after a timeout.
+
+        HA needs two rounds for that. Until then, it drops requests to migrate to the node.
+        """
         with trio.move_on_after(SETTLE_SECONDS):
             pauses = Pauses(POLL_SECONDS)
             while True:
@@ -161,33 +186,51 @@ class GuestMigration:
         return False
 
     async def wait_for_ha(self, context: OperationContext, vmids: Collection[int]) -> frozenset[int]:
-        """Until HA has brought these guests back, or moves none any more. Returns those that stay away."""
+        """Wait until HA has brought these guests back or has stopped moving them.
+
+        Return those that stay away.
+        """
         away, pauses, limit = frozenset(vmids), Pauses(POLL_SECONDS), trio.current_time() + MIGRATION_SECONDS
         if away:
             names = ", ".join(map(str, sorted(away)))
             await context.report(
                 Event.OPERATION_WAITS, f"waiting until HA has brought these guests back: {names}"
             )
-        with trio.move_on_after(SETTLE_SECONDS) as patience:
+        with trio.move_on_after(SETTLE_SECONDS) as timeout:
             while away:
                 with suppress(ClusterFailed):
                     services = [
-                        one for one in await self._admin.services(context.password) if one.vmid in away
+                        service
+                        for service in await self._admin.services(context.password)
+                        if service.vmid in away
                     ]
-                    busy = {one.vmid for one in services if one.state in ("migrate", "relocate", "starting")}
-                    here = {one.vmid for one in services if one.stays or one.node == context.node}
-                    away = frozenset(one.vmid for one in services) - (here - busy)
+                    busy = {
+                        service.vmid
+                        for service in services
+                        if service.state in ("migrate", "relocate", "starting")
+                    }
+                    here = {
+                        service.vmid for service in services if service.stays or service.node == context.node
+                    }
+                    away = frozenset(service.vmid for service in services) - (here - busy)
                     if busy:
-                        patience.deadline = min(limit, trio.current_time() + SETTLE_SECONDS)
+                        timeout.deadline = min(limit, trio.current_time() + SETTLE_SECONDS)
                 if away:
                     await pauses.wait()
         return away
 
     async def _read_away(self, context: OperationContext, vmids: Collection[int]) -> Migrations | None:
-        """Like `_read`, for guests on other members. The host gets time to activate their storages."""
+        """Read the migration data of these guests on the first other node that has any, or return None.
+
+        It waits up to `SETTLE_SECONDS` until the host has activated the storages that they need.
+        """
         pauses = Pauses(POLL_SECONDS)
-        while found := await self._read(context, lambda it: it.vmid in vmids and not _is_home(context, it)):
-            needed = {(context.node, storage) for one in found.each for storage in one.needs.storages}
+        while found := await self._read(
+            context, lambda guest: guest.vmid in vmids and not _is_on_own_node(context, guest)
+        ):
+            needed = {
+                (context.node, storage) for migration in found.each for storage in migration.needs.storages
+            }
             if needed.isdisjoint(found.inactive):
                 break
             self._storage_deadline = min(self._storage_deadline, trio.current_time() + SETTLE_SECONDS)
@@ -197,17 +240,22 @@ class GuestMigration:
         return found
 
     async def _read(self, context: OperationContext, wanted: Callable[[Guest], bool]) -> Migrations | None:
-        """Ask the first node that has wanted guests, once none of them is migrating. None: there are none."""
+        """Read the migration data of the wanted guests on the first node that has any, or return None.
+
+        It waits until none of them is migrating, for up to `MIGRATION_SECONDS`.
+        """
         deadline, reported = trio.current_time() + MIGRATION_SECONDS, None
         pauses = Pauses(POLL_SECONDS)
         while guests := list(filter(wanted, await self._admin.guests(context.password, avoid=context.node))):
             node = guests[0].node
             try:
                 with trio.fail_after(SETTLE_SECONDS):
-                    found = await self._admin.migrations(node, [one for one in guests if one.node == node])
+                    found = await self._admin.migrations(
+                        node, [guest for guest in guests if guest.node == node]
+                    )
             except (SshFailed, trio.TooSlowError) as exc:
                 raise _not_migrated(guests[0], str(exc) or f"{node} does not answer") from exc
-            busy = next((named(one.guest) for one in found.each if one.under_way), None)
+            busy = next((named(migration.guest) for migration in found.each if migration.under_way), None)
             if busy is None or trio.current_time() >= deadline:
                 return found
             if busy != reported:
@@ -223,7 +271,11 @@ class GuestMigration:
         storages: Iterable[tuple[str, str]] = (),
         shares: Iterable[str] = (),
     ) -> str:
-        """Returns why it failed. Empty: the guest has moved."""
+        """Run the migration of one guest on its node. Return why it failed, or "" if the guest has moved.
+
+        Raises `ClusterFailed` if SSH fails, or the guest does not shut down or is left stopped. Raises
+        `DeadlinePassed` after `MIGRATION_SECONDS`.
+        """
         guest, target, restarts = placement.guest, placement.target, placement.way is Way.RESTARTS
         how = f", with a restart: {placement.reason}" if restarts else ""
         await context.report(
@@ -243,7 +295,7 @@ class GuestMigration:
                     raise _not_migrated(guest, f"it is stopped now: {errors_in(done.stdout)}")
                 if done.exit_status != 0:
                     return errors_in(done.stdout) or f"exit status {done.exit_status}"
-                return "" if await self._moves(context, guest) else "HA did not migrate it"
+                return "" if await self._wait_until_moved(context, guest) else "HA did not migrate it"
         except (AuthRefused, HostKeyMismatch) as exc:
             raise _not_migrated(guest, str(exc)) from exc
         except SshFailed as exc:
@@ -254,52 +306,62 @@ class GuestMigration:
                 f"{named(guest)} did not migrate to {target} within two hours", advice=[MOVE_IT]
             ) from exc
 
-    async def _moves(self, context: OperationContext, guest: Guest) -> bool:
-        """For services of HA, the command only sends a request, which HA can drop."""
-        with trio.move_on_after(SETTLE_SECONDS) as patience:
+    async def _wait_until_moved(self, context: OperationContext, guest: Guest) -> bool:
+        """Wait until the guest has left its node, and return False after a timeout.
+
+        For an HA service, the migration command only sends a request, which HA can drop.
+        """
+        with trio.move_on_after(SETTLE_SECONDS) as timeout:
             pauses = Pauses(POLL_SECONDS)
             while True:
                 everything = await self._admin.guests(context.password, avoid=context.node)
-                if (guest.vmid, guest.node) not in {(one.vmid, one.node) for one in everything}:
+                if (guest.vmid, guest.node) not in {(other.vmid, other.node) for other in everything}:
                     return True
                 for service in await self._admin.services_on(guest.node, context.password):
                     if service.sid.endswith(f":{guest.vmid}") and service.state in ("migrate", "relocate"):
-                        patience.deadline = trio.current_time() + SETTLE_SECONDS
+                        timeout.deadline = trio.current_time() + SETTLE_SECONDS
                 await pauses.wait()
         return False
 
 
-async def _unless(objection: Objection, placement: Placement) -> Placement:
+async def _apply_objection(objection: Objection, placement: Placement) -> Placement:
+    """Return the placement, or one in which the guest stays if `objection` gives a reason against it."""
     reason = await objection(placement.guest)
     return Placement(placement.guest, Way.STAYS, reason) if reason else placement
 
 
 def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> None:
-    excuses = {Way.STAYS: ""}
+    """Raise `ClusterFailed` if a guest cannot migrate, or would have to restart without `may_restart`."""
+    prefixes = {Way.STAYS: ""}
     if not may_restart:
-        excuses[Way.RESTARTS] = "it must restart to migrate, which was not allowed, because "
+        prefixes[Way.RESTARTS] = "it must restart to migrate, which was not allowed, because "
     problems = [
-        f"{named(one.guest)} cannot migrate away from {one.guest.node}: {excuses[one.way]}{one.reason}"
-        for one in placements
-        if one.way in excuses
+        f"{named(move.guest)} cannot migrate away from {move.guest.node}: {prefixes[move.way]}{move.reason}"
+        for move in placements
+        if move.way in prefixes
     ]
     if problems:
-        # A migration by hand would do the very harm for which a guest stays, such as to overwrite a copy.
-        stays = any(one.way is Way.STAYS for one in placements)
+        # A migration by hand would do the very harm for which a guest stays, such as overwriting a replica.
+        stays = any(move.way is Way.STAYS for move in placements)
         advice = "Remove the cause, then try again." if stays else MOVE_IT
         raise ClusterFailed("; ".join(problems), advice=[advice])
 
 
 def _not_migrated(guest: Guest, why: str, advice: str = MOVE_IT) -> ClusterFailed:
+    """Return the error for a guest that could not be migrated."""
     return ClusterFailed(f"{named(guest)} could not be migrated: {why}", advice=[advice])
 
 
-def _is_home(context: OperationContext, guest: Guest) -> bool:
+def _is_on_own_node(context: OperationContext, guest: Guest) -> bool:
+    """Whether the guest is on the operation's node."""
     return guest.node.lower() == context.node.lower()
 
 
 def _record(db: Db, context: OperationContext, guest: Guest, node: str, may_restart: bool) -> None:
-    """A guest has one home. One that was only parked on this member still belongs to its first host."""
+    """Store that a guest is on `node` and has to return to its home host, or forget that once it is home.
+
+    A guest has one home. One that was only moved to this node temporarily still belongs to its first host.
+    """
     home = unfinished_steps.home_of(db, guest.vmid) or context.host_id
     if node.lower() == hosts.get(db, home).hostname:
         unfinished_steps.forget_guest(db, home, guest.vmid)
@@ -309,19 +371,24 @@ def _record(db: Db, context: OperationContext, guest: Guest, node: str, may_rest
 
 
 async def _forget(context: OperationContext, guest: Guest) -> None:
+    """Delete the record that the guest has to return to the operation's host."""
     await context.fleet.change(
         lambda change: unfinished_steps.forget_guest(change.db, context.host_id, guest.vmid)
     )
 
 
 def named(guest: Guest) -> str:
+    """Return the guest's ID and name for messages, like `101 (files)`."""
     return f"{guest.vmid} ({guest.name})" if guest.name else str(guest.vmid)
 
 
 def errors_in(output: str) -> str:
-    """What a migration task says about its failure. Its last line only says that there was one."""
+    """Return the errors in a migration task's output as one line, or else its last line.
+
+    That last line only says that there was a failure.
+    """
     # pve-container says that with the name on the source, which can mean an older volume on the target.
-    lines = [one for one in output.strip().splitlines() if "found stale volume copy" not in one]
+    lines = [line for line in output.strip().splitlines() if "found stale volume copy" not in line]
     # The reason can be in a line of the target, which begins with its name, or in one about a disk.
     reason = re.compile(r"(?:ERROR: |^(?:[-\d]+ [:\d]+ )?(?=\[[\w.-]+\] |can(?:'t|not) migrate))(.+)")
     errors = [found[1] for line in lines if (found := reason.search(line))]

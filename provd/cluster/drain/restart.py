@@ -1,4 +1,4 @@
-"""Shuts the guests of a member down, restarts it, and starts them again. All functions can be repeated."""
+"""Shuts the guests of a node down, reboots it, and starts them again. All functions can be repeated."""
 
 import re
 from collections.abc import Collection, Mapping, Sequence
@@ -21,40 +21,46 @@ _SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_tex
 
 @frozen(kw_only=True)
 class Progress:
+    """The state of a reboot, as the node reports it."""
+
     boot_id: str
     has_begun: bool
     is_busy: bool
-    """Its guests are shutting down, or start again after a refusal."""
+    """Whether its guests are shutting down, or start again after a refusal."""
     refusal: str
-    """Why it has not restarted, as a clause. Empty: it has, or still will."""
+    """Why it has not rebooted, as a clause. Empty if it has, or still will."""
     starts_guests: bool
-    """Its boot has not ended."""
+    """Whether it is still booting, and so starting its guests."""
     started: frozenset[int]
     """The guests that ran right after it had started them by itself."""
 
 
 @frozen
 class Restart:
-    """All methods raise `ClusterFailed`."""
+    """Controls one reboot of a node through restart.sh. All methods raise `ClusterFailed`."""
 
     run: Run
     name: str
     node: str
 
     async def running_guests(self) -> frozenset[int]:
+        """Return the IDs of the guests that run on the node, as the node itself lists them."""
         return _vmids((await self._call("guests"))["guests"])
 
     async def begin(
         self, boot_id: str, guests: Collection[int], seconds: float, votes: RequiredVotes = NO_VOTES
     ) -> None:
-        """No-op after that boot. Each guest may take `seconds`, and is never stopped hard.
+        """Start a detached job on the node that shuts `guests` down and then reboots it.
 
-        If any guest still runs then, or the others lack `votes`, the member starts them again and stays on.
+        It does nothing if `boot_id` is not the current boot. Each guest may take `seconds`, and is never
+        stopped hard. If any guest still runs then, or the other nodes lack `votes`, the node starts them
+        again and stays on.
         """
         job = (self.node, _listed(guests), str(round(seconds)), restart_command(boot_id))
         await self._call("begin", boot_id, *job, str(votes.count), _listed(votes.absent), str(votes.qdevice))
 
     async def progress(self) -> Progress:
+        """Ask the node for its boot ID, and for how far the reboot and the start of its guests have got."""
         found = await self._call("state")
         if not any(found["boot"]):  # It would count as another boot.
             raise ClusterFailed(f"{self.node} did not report the ID of its boot")
@@ -68,26 +74,29 @@ class Restart:
         )
 
     async def withdraw(self, boot_id: str) -> bool:
-        """False: it is too late."""
+        """Cancel the pending reboot. Returns False if it is too late for that."""
         return bool((await self._call("withdraw", boot_id))["withdrawn"])
 
     async def start_guests(self, guests: Collection[int]) -> Mapping[int, str]:
-        """In their configured order. Returns the errors that Proxmox VE has named."""
-        said = "\n".join((await self._call("start", self.node, _listed(guests)))["said"])
-        return {int(vmid): one_line(why) for vmid, why in re.findall(r" ([0-9]{1,9}) failed: (.*)", said)}
+        """Start these guests in their configured order, and return Proxmox VE's errors by guest ID."""
+        output = "\n".join((await self._call("start", self.node, _listed(guests)))["said"])
+        return {int(vmid): one_line(why) for vmid, why in re.findall(r" ([0-9]{1,9}) failed: (.*)", output)}
 
     async def _call(self, verb: str, *words: str) -> Mapping[str, Sequence[str]]:
+        """Run a command of restart.sh on the node, and return its output lines grouped by key."""
         return named_facts(await self.run(shell(_SCRIPT, verb, self.name, *words)))
 
 
 def _listed(guests: Collection[int]) -> str:
+    """Return the guest IDs sorted and separated by commas."""
     return ",".join(map(str, sorted(guests)))
 
 
 def _vmids(lines: Sequence[str]) -> frozenset[int]:
+    """Return the guest IDs that occur in these lines."""
     return frozenset(map(int, re.findall(r"[0-9]{1,9}", ",".join(lines))))
 
 
 def restart_of(context: Context) -> Restart:
-    """Return the reboot that this operation gives its node."""
+    """Return the `Restart` with which this operation reboots its node. It starts nothing yet."""
     return Restart(context.ask, context.run_name, context.node)

@@ -1,4 +1,4 @@
-"""The guests that cannot move, and are shut down for a restart of their member.
+"""The steps for guests that cannot move, and are shut down for a reboot of their node.
 
 HA would stop its services hard after a while, or try to migrate them for ever. So it ignores them meanwhile.
 """
@@ -26,15 +26,18 @@ from provd.system.polling import Pauses
 POLL_SECONDS = 2.0
 
 
-def _owed(context: Context, step: Step) -> Sequence[str]:
+def _unfinished_guests(context: Context, step: Step) -> Sequence[str]:
+    """Return the guest IDs or HA services that this unfinished step of the host still has to handle."""
     return context.store.read(lambda db: unfinished_steps.unfinished_guests(db, context.host_id, step.name))
 
 
 def unfinished_starts(context: Context) -> frozenset[int]:
-    return frozenset(map(int, _owed(context, START_AGAIN)))
+    """Return the IDs of the host's guests that provd has shut down and still has to start again."""
+    return frozenset(map(int, _unfinished_guests(context, START_AGAIN)))
 
 
 async def _mark_only_unfinished(context: Context, vmids: frozenset[int]) -> None:
+    """Store `vmids` as the only guests that still have to be started. Without any, that step is resolved."""
     await context.fleet.change(
         lambda change: unfinished_steps.mark_only_unfinished(
             change.db, context.host_id, START_AGAIN.name, vmids
@@ -43,44 +46,62 @@ async def _mark_only_unfinished(context: Context, vmids: frozenset[int]) -> None
 
 
 async def _left_off(context: Context) -> frozenset[int]:
-    """By an earlier operation. A guest that has run since is the owner's business again."""
-    owed = unfinished_starts(context)
-    return owed and owed - (await restart_of(context).progress()).started
+    """Return the guests that an earlier operation has shut down, and that the node has not started since.
+
+    A guest that has run since is the owner's responsibility again.
+    """
+    pending = unfinished_starts(context)
+    return pending and pending - (await restart_of(context).progress()).started
 
 
 async def mark_start_unfinished(context: Context, vmids: frozenset[int]) -> frozenset[int]:
-    """Returns them with those that an earlier attempt has left off."""
-    await _mark_only_unfinished(context, owed := vmids | await _left_off(context))
-    return owed
+    """Store that these guests, and those that an earlier attempt left off, have to be started. Return all."""
+    await _mark_only_unfinished(context, pending := vmids | await _left_off(context))
+    return pending
 
 
 async def _leave_ha(context: Context) -> str:
-    staying = {one.vmid for one in await context.services[Gate].guests_to_shut_down(context)}
+    """Make HA ignore the services of the guests that will be shut down, and return their IDs as text."""
+    staying = {guest.vmid for guest in await context.services[Gate].guests_to_shut_down(context)}
     services = await context.services.admin.services_on(context.node, None)
-    return await take_from_ha(context, [one.sid for one in services if one.vmid in staying and not one.stays])
+    return await take_from_ha(
+        context, [service.sid for service in services if service.vmid in staying and not service.stays]
+    )
 
 
 async def take_from_ha(context: Context, sids: Sequence[str]) -> str:
+    """Make HA ignore these services and those of earlier attempts, and return their IDs as text.
+
+    They are first recorded, so that a later step returns them to HA.
+    """
     if sids:
         await context.fleet.change(
             lambda change: unfinished_steps.mark_guests_unfinished(
                 change.db, context.host_id, RETURN_TO_HA.name, sids
             )
         )
-    for sid in (owed := _owed(context, RETURN_TO_HA)):
+    for sid in (pending := _unfinished_guests(context, RETURN_TO_HA)):
         await context.services.admin.run(ignore_command(sid))
-    return ", ".join(owed) or "HA manages none of them"
+    return ", ".join(pending) or "HA manages none of them"
 
 
 async def _running(context: Context) -> frozenset[int]:
-    """The list of the cluster is some seconds old, so the member speaks for its own guests."""
+    """Return the IDs of all guests in the cluster that run.
+
+    The cluster's list is some seconds old, so the node is asked directly for its own guests.
+    """
     listed = await context.services.admin.guests(None, avoid=context.avoided_node)
-    elsewhere = {one.vmid for one in listed if one.node != context.node and one.status != "stopped"}
+    elsewhere = {guest.vmid for guest in listed if guest.node != context.node and guest.status != "stopped"}
     return await restart_of(context).running_guests() | elsewhere
 
 
 async def _return_to_ha(context: Context) -> str:
-    if not (sids := _owed(context, RETURN_TO_HA)):
+    """Let HA manage the services again that provd has made it ignore, and return their IDs as text.
+
+    They are set to started if they run or should run. Raises `Incomplete` if the node or its guests are not
+    ready for that.
+    """
+    if not (sids := _unfinished_guests(context, RETURN_TO_HA)):
         return "there are none"
     try:
         if context.has_unfinished(steps.END_MAINTENANCE.name) or not await steps.has_left_maintenance(
@@ -92,30 +113,38 @@ async def _return_to_ha(context: Context) -> str:
         if (await restart_of(context).progress()).is_busy:  # HA would stop them hard.
             raise ClusterFailed(f"{context.node} still shuts its guests down, or starts them")
         wanted = await _running(context) | await _left_off(context)
-        for one in await context.services.admin.services(None):  # The owner may have changed or removed one.
-            if one.sid in sids and one.state in ("ignored", "ignore"):
-                await context.services.admin.run(manage_command(one.sid, started=one.vmid in wanted))
+        for service in await context.services.admin.services(
+            None
+        ):  # The owner may have changed or removed one.
+            if service.sid in sids and service.state in ("ignored", "ignore"):
+                await context.services.admin.run(manage_command(service.sid, started=service.vmid in wanted))
     except ClusterFailed as exc:
         raise context.incomplete(Event.UPDATE_NOTE, f"HA still ignores {', '.join(sids)}: {exc}") from exc
     return ", ".join(sids)
 
 
 async def _undo_leave(context: Context) -> None:
+    """Return the ignored services to HA, unless the node is in maintenance or its guests are not back."""
     is_early = context.has_unfinished(steps.END_MAINTENANCE.name) or context.has_unfinished(
         unfinished_steps.BRING_BACK
     )
     if context.has_unfinished(RETURN_TO_HA.name) and not is_early:
-        with suppress(Incomplete):  # The leftover stays.
+        with suppress(Incomplete):  # The unfinished step stays.
             await _return_to_ha(context)
             await context.resolve(RETURN_TO_HA.name)
 
 
 def _leave_on_cancel(context: Context) -> Iterator[str]:
-    if sids := ", ".join(_owed(context, RETURN_TO_HA)):
+    """Yield the sentence that tells the owner which services HA manages again after a cancellation."""
+    if sids := ", ".join(_unfinished_guests(context, RETURN_TO_HA)):
         yield f"HA manages {sids} again once the maintenance of {context.node} has ended."
 
 
 async def _start_again(context: Context) -> str:
+    """Start the guests that were shut down for the reboot, and return their IDs as text.
+
+    Raises `Incomplete` if any does not start in time.
+    """
     if not (wanted := unfinished_starts(context)):
         return "none was shut down"
     problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
@@ -132,7 +161,10 @@ async def _start_again(context: Context) -> str:
 
 
 async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
-    """The member starts them by itself. provd tries those again that have failed."""
+    """Wait until the node has started its guests by itself, and start the wanted ones that are still off.
+
+    Returns a message for each guest that does not start.
+    """
     restart, pauses, has_waited = restart_of(context), Pauses(POLL_SECONDS), False
     while (progress := await restart.progress()).starts_guests or progress.is_busy:
         if not has_waited:
@@ -144,14 +176,14 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
     if not context.has_done("restart_member"):
         wanted = await _left_off(context)
     listed = await context.services.admin.guests(None, avoid=context.avoided_node)
-    here = wanted & {one.vmid for one in listed if one.node == context.node}
-    said: Mapping[int, str] = {}
+    here = wanted & {guest.vmid for guest in listed if guest.node == context.node}
+    errors: Mapping[int, str] = {}
     if off := here - await restart.running_guests():
         patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
-        said = await patient.start_guests(off)
+        errors = await patient.start_guests(off)
         off -= await restart.running_guests()
     await _mark_only_unfinished(context, off)
-    return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in sorted(off)]
+    return [f"guest {vmid} did not start: {errors.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 
 LEAVE_HA = Step(

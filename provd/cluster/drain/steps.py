@@ -1,4 +1,4 @@
-"""Empties a member, and brings its guests back."""
+"""The steps that put a node into maintenance and migrate its guests away, and that reverse both."""
 
 from collections.abc import Iterator
 from functools import partial
@@ -19,15 +19,22 @@ from provd.operations.step import Situation, Step, Undo
 from provd.store import unfinished_steps
 
 
-def _drains(it: Situation) -> bool:
-    return it.is_member and it.options.drain
+def _drains(situation: Situation) -> bool:
+    """Whether the host is a node of the cluster, and the operation is to put it into maintenance."""
+    return situation.is_member and situation.options.drain
 
 
-def _moves(it: Situation) -> bool:
-    return _drains(it) and it.options.guests is not Guests.STAY
+def _moves(situation: Situation) -> bool:
+    """Whether the operation drains the node, and also has provd migrate its guests."""
+    return _drains(situation) and situation.options.guests is not Guests.STAY
 
 
 async def _start_maintenance(context: Context) -> None:
+    """Put the node into maintenance, and wait until HA has migrated its services away.
+
+    It first waits for running tasks, checks that the drain is safe, and records that the maintenance has to
+    end.
+    """
     await context.services[Gate].wait_for_tasks(context)
     await context.services[Gate].require_safe_drain(context)
     if not context.has_unfinished(END_MAINTENANCE.name):
@@ -40,8 +47,11 @@ async def _start_maintenance(context: Context) -> None:
     await context.services[ClusterLeave].drain(context)
 
 
-async def _concerns_ha(context: Context) -> bool:
-    """Whether HA may know of the maintenance. With services, the request can still be in its queue."""
+async def _involves_ha(context: Context) -> bool:
+    """Whether HA may know of the node's maintenance.
+
+    True if that cannot be read. With HA services, the request can still be in its queue.
+    """
     admin, node, password = context.services.admin, context.node, context.password
     try:
         return await admin.uses_ha(password, avoid=node) or await admin.is_in_maintenance(node, password)
@@ -50,9 +60,12 @@ async def _concerns_ha(context: Context) -> bool:
 
 
 async def _end_maintenance(context: Context) -> None:
-    """HA maintenance outlives a restart (pve-docs, ha-manager.adoc), and a rebuild under one name."""
+    """End the node's HA maintenance. Raises `Incomplete` if that fails or could overwrite a protected volume.
+
+    HA maintenance outlives a reboot (pve-docs, ha-manager.adoc), and a rebuild under the same name.
+    """
     node = context.node
-    if not await _concerns_ha(context):
+    if not await _involves_ha(context):
         await context.report(Event.MAINTENANCE_ENDED, f"the maintenance of {node} has ended")
         return
     try:
@@ -69,10 +82,18 @@ async def _end_maintenance(context: Context) -> None:
 
 
 async def _objection(context: Context, guest: Guest) -> str:
+    """Return why the guest must not migrate back to the node, or "" if it may.
+
+    The node's QEMU can be too old, or old volumes can be in the way.
+    """
     return await too_old_for(context, guest) or await make_way_back(context, guest)
 
 
 async def _end_maintenance_if_fit(context: Context) -> None:
+    """End the node's maintenance.
+
+    Raises `Incomplete` instead if HA would return a guest that cannot run there.
+    """
     try:
         await GuestMigration(context.services.admin).require_fit_for_ha(context, partial(_objection, context))
     except ClusterFailed as exc:
@@ -82,11 +103,15 @@ async def _end_maintenance_if_fit(context: Context) -> None:
 
 
 async def has_left_maintenance(context: Context) -> bool:
-    """It waits for that. The only member of a cluster is never put there. Raises `ClusterFailed`."""
+    """Wait until HA has taken the node out of maintenance, and return False after a timeout.
+
+    The only node of a cluster is never put there. Raises `ClusterFailed`.
+    """
     return not context.avoided_node or await GuestMigration(context.services.admin).maintenance_ends(context)
 
 
 async def _end_maintenance_and_wait(context: Context) -> str:
+    """End the maintenance, and wait until HA has returned the guests. Return a warning if some stay away."""
     migration = GuestMigration(context.services.admin)
     try:
         expected = await context.services.admin.displaced_from(context.node, context.password)
@@ -102,7 +127,10 @@ async def _end_maintenance_and_wait(context: Context) -> str:
 
 
 async def _undo_maintenance(context: Context) -> None:
-    """HA accepts no command for a node that has left."""
+    """End the maintenance that provd has started, unless the node has left the cluster.
+
+    HA accepts no command for a node that has left.
+    """
     if context.has_unfinished(END_MAINTENANCE.name) and await context.services[ClusterLeave].is_listed(
         context
     ):
@@ -111,6 +139,7 @@ async def _undo_maintenance(context: Context) -> None:
 
 
 def _maintenance_on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence that tells the owner whether a cancellation ends the HA maintenance."""
     if context.has_left:
         yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
     else:
@@ -118,6 +147,7 @@ def _maintenance_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _move(context: Context) -> None:
+    """Migrate the node's guests to other nodes, as the gate plans it."""
     context = await context.with_password()
     await GuestMigration(context.services.admin).move_away(
         context, partial(context.services[Gate].next_moves, context)
@@ -125,12 +155,14 @@ async def _move(context: Context) -> None:
 
 
 def _guests_on_cancel(context: Context) -> Iterator[str]:
-    for one in context.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
-        if one.step == RETURN_GUESTS.name:
-            yield f"{one.message} They stay there until you repair or rebuild {context.node}."
+    """Yield the sentence that tells the owner which guests stay on other nodes after a cancellation."""
+    for unfinished in context.store.read(lambda db: unfinished_steps.of(db, context.host_id)):
+        if unfinished.step == RETURN_GUESTS.name:
+            yield f"{unfinished.message} They stay there until you repair or rebuild {context.node}."
 
 
 async def _return(context: Context) -> None:
+    """Migrate the guests that provd has moved away back to the node."""
     await GuestMigration(context.services.admin).move_back(context, partial(_objection, context))
 
 
@@ -150,7 +182,7 @@ END_MAINTENANCE = Step(
     title="End HA maintenance",
     do=_end_maintenance_if_fit,
     keeps_login=True,
-    when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
+    when=lambda situation: situation.joins and (_drains(situation) or "end_maintenance" in situation.owed),
 )
 END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
 RETURN_GUESTS = Step(
@@ -158,5 +190,7 @@ RETURN_GUESTS = Step(
     title="Migrate its guests back",
     do=_return,
     keeps_login=True,
-    when=lambda it: it.joins and (_moves(it) or unfinished_steps.RETURN_GUESTS in it.owed),
+    when=lambda situation: (
+        situation.joins and (_moves(situation) or unfinished_steps.RETURN_GUESTS in situation.owed)
+    ),
 )

@@ -1,4 +1,4 @@
-"""Keeps virtual machines away from a member whose QEMU is too old for them."""
+"""Keeps virtual machines away from a node whose QEMU is too old for them."""
 
 import re
 from collections.abc import Sequence
@@ -15,9 +15,10 @@ from provd.store.updates import version_lags as stored_lags
 
 
 async def too_old_for(context: Context, guest: Guest) -> str:
-    """Why the host may not run this guest of another member. Raises `ClusterFailed`.
+    """Return why the host's packages are too old to run this VM of another node, or "" if they are not.
 
-    A lag becomes a leftover, which the owner can repair, or accept by dismissing it.
+    A lag is recorded as an unfinished step, which the owner can repair, or accept by dismissing it. Raises
+    `ClusterFailed`.
     """
     if guest.kind != "qemu":
         return ""
@@ -44,7 +45,7 @@ async def too_old_for(context: Context, guest: Guest) -> str:
 
 
 def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
-    """provd has reported these very versions, and the owner has dismissed the leftover since."""
+    """Whether provd has reported these versions, and the owner has since dismissed the unfinished step."""
     if context.has_unfinished(MATCH_VERSIONS.name):
         return False
     store, host_id = context.store, context.host_id
@@ -53,9 +54,14 @@ def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
 
 
 async def _pinned_machine(context: Context, guest: Guest) -> str:
-    """Empty: it starts with the newest machine type of its node."""
-    for one in await guests.read_guests(context.run, context.node, [guest.vmid]):
-        if one.vmid == guest.vmid:
-            found = re.search(r"(?:^|,)(?:type=)?([\w-]+-\d[\w.+]*)", one.config.settings.get("machine", ""))
+    """Return the versioned QEMU machine type in the guest's configuration.
+
+    Empty means that it starts with the newest machine type of its node.
+    """
+    for stored in await guests.read_guests(context.run, context.node, [guest.vmid]):
+        if stored.vmid == guest.vmid:
+            found = re.search(
+                r"(?:^|,)(?:type=)?([\w-]+-\d[\w.+]*)", stored.config.settings.get("machine", "")
+            )
             return found[1] if found else ""
     raise ClusterFailed(f"{context.node} does not have the configuration of guest {guest.vmid}")

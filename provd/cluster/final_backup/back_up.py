@@ -1,4 +1,4 @@
-"""Shuts the guests down that sit out, backs them up, and verifies that before their node leaves."""
+"""Shuts down the guests that stay on a node, backs them up, and verifies that before the node leaves."""
 
 from collections.abc import Iterator, Mapping
 from functools import partial
@@ -27,40 +27,60 @@ from provd.store import operations
 from provd.store.guests import final_backup
 
 
-def is_planned(it: Situation) -> bool:
-    return it.options.safeguards.sit_out is not None
+def is_planned(situation: Situation) -> bool:
+    """Whether the operation keeps guests on the node and makes final backups of them."""
+    return situation.options.safeguards.sit_out is not None
 
 
 def recorded(context: Context) -> Mapping[int, BackedUpGuest]:
+    """Return the stored final backup records of the host's guests, by guest ID."""
     return context.store.read(lambda db: final_backup.of(db, context.host_id))
 
 
 def _plan(context: Context) -> FinalBackupPlan:
+    """Return the operation's plan for final backups, or an empty one."""
     return context.safeguards.sit_out or FinalBackupPlan()
 
 
-async def _set_aside(context: Context) -> str:
-    """HA would also recover a stopped service of a node that is gone, and leave its disks behind."""
-    vmids = {one.vmid for one in _plan(context).guests or ()}
-    found = await context.services.admin.services_on(context.node, None)
-    sids = [one.sid for one in found if one.vmid in vmids and one.state not in ("disabled", "ignored")]
+async def _take_from_ha(context: Context) -> str:
+    """Make HA ignore the services of the guests that stay on the node.
+
+    HA would also recover a stopped service of a node that is gone, and leave its disks behind.
+    """
+    vmids = {guest.vmid for guest in _plan(context).guests or ()}
+    services = await context.services.admin.services_on(context.node, None)
+    sids = [
+        service.sid
+        for service in services
+        if service.vmid in vmids and service.state not in ("disabled", "ignored")
+    ]
     return await shutdown.take_from_ha(context, sids)
 
 
 async def _back_up_all(context: Context) -> str:
-    """One after the other, so that a failure comes early and the servers run as long as possible."""
-    for one in _plan(context).guests or ():
-        if one.vmid not in recorded(context):
+    """Shut down and back up each planned guest, and return the backups as text. Raises `CannotInstall`.
+
+    They go one after the other, so that a failure comes early and infrastructure guests run as long as
+    possible.
+    """
+    for planned in _plan(context).guests or ():
+        if planned.vmid not in recorded(context):
             await context.services[Gate].wait_for_tasks(context)
         try:
-            await _back_up(context, _continued(context, one))
+            await _back_up(context, _with_earlier_attempt(context, planned))
         except (ClusterFailed, SshFailed) as exc:
-            raise _stays(context, one, exc) from exc
-    return ", ".join(one.backup for one in recorded(context).values() if one.backup) or "none needs a backup"
+            raise _abort_error(context, planned, exc) from exc
+    return (
+        ", ".join(guest.backup for guest in recorded(context).values() if guest.backup)
+        or "none needs a backup"
+    )
 
 
-def _continued(context: Context, planned: BackedUpGuest) -> BackedUpGuest:
-    """After a failed installation, its earlier backup is all that is left of it."""
+def _with_earlier_attempt(context: Context, planned: BackedUpGuest) -> BackedUpGuest:
+    """Return the planned guest, merged with what an earlier attempt has recorded about it and its backup.
+
+    After a failed installation, its earlier backup is all that is left of it.
+    """
     if (old := recorded(context).get(planned.vmid)) is None:
         return evolve(planned, since=context.run_name)
     return evolve(
@@ -74,6 +94,10 @@ def _continued(context: Context, planned: BackedUpGuest) -> BackedUpGuest:
 
 
 async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
+    """Shut one guest down, back up the volumes that will be erased, and verify and protect the backup.
+
+    It makes no backup if nothing is erased, or if an earlier one is still current or cannot be made again.
+    """
     plan = _plan(context)
     runs = await remains.is_running(context.ask, backed_up_guest.kind, backed_up_guest.vmid)
     await _save(
@@ -85,7 +109,7 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
         )
     await commands.shut_down(context.run, backed_up_guest)
     await temporary_options.undo(context.fleet, context.services.admin, backed_up_guest.vmid)
-    guest = await _as_checked(context, backed_up_guest)
+    guest = await _read_unchanged(context, backed_up_guest)
     if not backed_up_guest.erased:
         return
     last_start = await commands.read_last_start(context.ask, guest)
@@ -119,15 +143,22 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
 
 
 async def _can_renew(context: Context, backed_up_guest: BackedUpGuest, guest: StoredGuest) -> bool:
-    """Since an earlier operation, its volumes can have changed without a start that the node still lists."""
+    """Whether the guest's backup is from an earlier operation, and the volumes for a new one still exist.
+
+    Since that operation, its volumes can have changed without a start that the node still lists.
+    """
     if backed_up_guest.backed_up_in == context.run_name:
         return False
-    erased = [one for one in guest.disks if one.key in backed_up_guest.erased]
-    return all([one.name in await _volumes(context, backed_up_guest, one.storage) for one in erased])
+    erased = [disk for disk in guest.disks if disk.key in backed_up_guest.erased]
+    return all([disk.name in await _volumes(context, backed_up_guest, disk.storage) for disk in erased])
 
 
 async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: str) -> frozenset[str]:
-    """A failed installation can lack the whole storage. Any other failure says nothing about its volumes."""
+    """Return the volumes on a storage of the node, or none if it is inactive after a failed installation.
+
+    A failed installation can lack the whole storage. Any other failure says nothing about its volumes, and
+    raises `ClusterFailed`.
+    """
     try:
         return await remains.read_volumes(context.ask, storage)
     except ClusterFailed as exc:
@@ -142,16 +173,22 @@ async def _volumes(context: Context, backed_up_guest: BackedUpGuest, storage: st
 
 
 def _reader(context: Context) -> Run:
+    """Return a function that runs commands on the node that verifies the backups."""
     return partial(run_on_node, context, _plan(context).reader)
 
 
 async def _save(context: Context, backed_up_guest: BackedUpGuest) -> None:
+    """Store the guest's final backup record."""
     await context.fleet.change(lambda change: final_backup.put(change.db, context.host_id, backed_up_guest))
 
 
-async def _as_checked(context: Context, backed_up_guest: BackedUpGuest) -> StoredGuest:
+async def _read_unchanged(context: Context, backed_up_guest: BackedUpGuest) -> StoredGuest:
+    """Read the guest's configuration.
+
+    Raises `ClusterFailed` if its node or volumes changed since the checks.
+    """
     found = await remains.read_guests(context.ask, "", [backed_up_guest.vmid])
-    if [one.node for one in found] != [context.node]:
+    if [guest.node for guest in found] != [context.node]:
         raise ClusterFailed(f"it is no longer on {context.node}")
     if changed := sorted({*found[0].config.belongings} ^ {*backed_up_guest.uses}):
         raise ClusterFailed(f"this has changed since the checks: {', '.join(changed)}")
@@ -159,26 +196,29 @@ async def _as_checked(context: Context, backed_up_guest: BackedUpGuest) -> Store
 
 
 async def look_again(context: Context, *, opens_backups: bool = True) -> None:
-    """At the gate, when all servers among its guests are off. Raises `CannotInstall`.
+    """Verify that no guest has changed or started since its final backup. Raises `CannotInstall`.
 
-    provd can stop after the gate, so the step that takes the node away looks at the guests once more.
+    With `opens_backups`, also verify that each backup is complete. This runs at the gate, when all
+    infrastructure guests of the node are off. provd can stop after the gate, so the step that removes the
+    node checks the guests once more.
     """
     for planned in _plan(context).guests or ():
-        one = recorded(context).get(planned.vmid, planned)
+        record = recorded(context).get(planned.vmid, planned)
         try:
-            guest = await _as_checked(context, one)
-            if not one.erased:
+            guest = await _read_unchanged(context, record)
+            if not record.erased:
                 continue
             if opens_backups:
-                await commands.require_complete(_reader(context), guest, one.erased, one.backup)
-            has_started = await commands.read_last_start(context.ask, guest) not in ("", one.last_start)
-            if has_started or await remains.is_running(context.ask, one.kind, one.vmid):
+                await commands.require_complete(_reader(context), guest, record.erased, record.backup)
+            has_started = await commands.read_last_start(context.ask, guest) not in ("", record.last_start)
+            if has_started or await remains.is_running(context.ask, record.kind, record.vmid):
                 raise ClusterFailed("it was started after its backup")
         except (ClusterFailed, SshFailed) as exc:
-            raise _stays(context, one, exc) from exc
+            raise _abort_error(context, record, exc) from exc
 
 
-def _stays(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> CannotInstall:
+def _abort_error(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> CannotInstall:
+    """Return the error that ends the operation because of this guest, before anything is erased."""
     return CannotInstall(
         f"Nothing was erased, and {context.node} stays in the cluster. Guest {backed_up_guest.label}: {exc}",
         advice=["Remove the cause, or choose another storage for the backups. Then start again."],
@@ -186,29 +226,36 @@ def _stays(context: Context, backed_up_guest: BackedUpGuest, exc: Exception) -> 
 
 
 async def _start_again(context: Context) -> str | None:
-    """The node goes on with it if provd stops waiting. Once it has left, the leftover stays."""
+    """Undo the final backups: end a running one, and start the guests that ran. Return the failures as text.
+
+    The node goes on with it if provd stops waiting. Once the node has left, this does nothing, and the
+    unfinished step stays.
+    """
     guests = recorded(context)
     if not guests or not await context.services[ClusterLeave].is_listed(context):
         return None
     failed = await commands.resume(context.run, guests.values(), starts=True)
-    back = {one.vmid for one in guests.values() if one.ran or one.since == context.run_name}
+    back = {guest.vmid for guest in guests.values() if guest.ran or guest.since == context.run_name}
     if note := backups_that_stay(guests[vmid] for vmid in sorted(back - failed.keys())):
         await context.report(Event.CLUSTER_UNDO, note)
-    await context.fleet.change(lambda it: final_backup.remove(it.db, context.host_id, back - failed.keys()))
+    await context.fleet.change(
+        lambda change: final_backup.remove(change.db, context.host_id, back - failed.keys())
+    )
     for vmid in sorted(guests.keys() - failed.keys()):
         await temporary_options.undo(context.fleet, context.services.admin, vmid)
     return "; ".join(f"guest {vmid} did not start: {why}" for vmid, why in failed.items())
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if names := ", ".join(one.label for one in recorded(context).values()):
+    """Yield the sentence that tells the owner whether a cancellation starts the guests again."""
+    if names := ", ".join(guest.label for guest in recorded(context).values()):
         if context.has_left:
             yield f"These guests stay off until a retry, rebuild or replacement brings them back: {names}."
         else:
             yield f"provd ends a running backup, and starts these guests again if they ran: {names}."
 
 
-SET_ASIDE = evolve(shutdown.LEAVE_HA, do=_set_aside, when=is_planned)
+SET_ASIDE = evolve(shutdown.LEAVE_HA, do=_take_from_ha, when=is_planned)
 BACK_UP_GUESTS = Step(
     name="back_up_guests",
     title="Shut down and back up the guests that stay",

@@ -1,4 +1,4 @@
-"""The conditions for guests that sit out. After the start, the steps verify the backups themselves."""
+"""The checks before guests get a final backup. After the start, the steps verify the backups themselves."""
 
 from collections.abc import Iterator
 
@@ -20,6 +20,11 @@ _OF_THE_INSTALLER = ("", "pve", "rpool", "rpool/data")
 
 
 def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Return the check of the final backups: why they are impossible, or a warning that describes the plan.
+
+    Once the plan is decided, it only waits until the guests are listed as stopped. None means that there is
+    nothing to report.
+    """
     if stop_request.backed_up_guests is None and _is_unread(stop_request, facts):
         message = f"provd could not read all guests of {facts.name}, so it cannot back them up."
         advice = "Make sure that it runs, and that provd can log in to it: `provd cluster check`."
@@ -31,10 +36,12 @@ def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
             " ".join(dict.fromkeys(filter(None, texts))) for texts in zip(*found, strict=True)
         )
         return impossible(NAME, messages, advice=advice)
-    names = listed([one.label for one in plan.guests.sitting_out], 20)
+    names = listed([guest.label for guest in plan.guests.sitting_out], 20)
     sentences = [f"These guests are off until {facts.name} is back: {names}."]
     if plan.backed_up:
-        volumes = [f"{it.key} of {one.vmid}" for one in plan.backed_up for it in plan.saved(one)]
+        volumes = [
+            f"{volume.key} of {guest.vmid}" for guest in plan.backed_up for volume in plan.saved(guest)
+        ]
         sentences.append(f"provd backs up {listed(volumes, 20)} to {plan.storage}, and restores that.")
     else:
         sentences.append("None of them needs a backup.")
@@ -50,23 +57,30 @@ def final_backup(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def _erased_pools(plan: BackupPlan) -> list[str]:
-    used = {volume.storage for one in plan.backed_up for volume in plan.saved(one)}
-    pools = {one.pool for one in plan.places.storages.values() if one.id in used}
+    """Return the volume groups and ZFS datasets that hold backed-up volumes, and that a new system lacks."""
+    used = {volume.storage for guest in plan.backed_up for volume in plan.saved(guest)}
+    pools = {storage.pool for storage in plan.places.storages.values() if storage.id in used}
     return sorted(pools.difference(_OF_THE_INSTALLER))
 
 
 def _is_unread(stop_request: StopRequest, facts: StopFacts) -> bool:
-    """No override may give up a guest for which the owner has ordered a backup."""
+    """Whether some guest of the node could not be read, so that it can neither migrate nor be backed up.
+
+    No override may discard a guest for which the owner has ordered a backup.
+    """
     if isinstance(facts.survey, str) or (facts.member is not None and not facts.knows_guests):
         return True
     plan = plan_guests(stop_request, facts)
-    return bool(plan.left) or any(one.way is Way.STAYS for one in plan.moves)
+    return bool(plan.left) or any(move.way is Way.STAYS for move in plan.moves)
 
 
 def _still_off(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """The list of the cluster is some seconds old."""
+    """Return a waiting check if a guest with a final backup is not listed as stopped, else None.
+
+    The cluster's list is some seconds old.
+    """
     if running := [
-        one.label for one in plan_guests(stop_request, facts).sitting_out if one.status != "stopped"
+        guest.label for guest in plan_guests(stop_request, facts).sitting_out if guest.status != "stopped"
     ]:
         advice = "If they were started after their backup, cancel this operation and start it again."
         return waiting(NAME, f"These guests are not listed as stopped: {listed(running)}.", advice=advice)
@@ -74,7 +88,7 @@ def _still_off(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
-    """Each comes with its next step."""
+    """Yield each reason why the guests cannot stay off on the node, as a message and its advice."""
     if plan.places.stop_request.keep_entry:
         yield "A node that keeps its entry could start them after their backup.", "Do not keep the entry."
     for guest in plan.guests.sitting_out:
@@ -86,13 +100,14 @@ def _obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
 
 
 def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
+    """Yield each reason why the backups could not be made or restored, as a message and its advice."""
     facts, rules = plan.places.facts, plan.places.facts.backup_rules
     if plan.storage not in plan.choices:
         yield _no_storage(plan)
     if isinstance(rules, str):
         yield f"provd could not read the options for backups: {rules}.", "Check again in a minute."
         return
-    if rules.excludes_paths and any(one.kind == "lxc" for one in plan.backed_up):
+    if rules.excludes_paths and any(guest.kind == "lxc" for guest in plan.backed_up):
         yield (
             f"/etc/vzdump.conf of {facts.name} leaves files of containers out of each backup.",
             "Move `exclude-path` from that file into your backup jobs, or put a # before it.",
@@ -108,6 +123,7 @@ def _backup_obstacles(plan: BackupPlan) -> Iterator[tuple[str, str]]:
 
 
 def _no_storage(plan: BackupPlan) -> tuple[str, str]:
+    """Return the message and advice for a plan without a usable backup storage."""
     facts = plan.places.facts
     reasons = {name: why or facts.backup_room.get(name) for name, why in plan.objections.items()}
     if plan.storage:
@@ -122,14 +138,20 @@ def _no_storage(plan: BackupPlan) -> tuple[str, str]:
 
 
 def left_out(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """An override accepts the loss of these things. It gives up no guest."""
+    """Return the check of what the final backups will lack, or None if they lack nothing.
+
+    Lost data is a blocker, a smaller loss such as snapshots a warning. An override accepts the loss of these
+    things. It discards no guest.
+    """
     if (plan := BackupPlan.of(stop_request, facts)) is None:
         return None
     data = [
         f"{use.key} of {guest.vmid} ({use.name})"
         for guest in plan.guests.sitting_out
         for use in plan.lost(guest)
-        if use.is_data and use.key != "vmstate" and all(one.name != use.name for one in plan.saved(guest))
+        if use.is_data
+        and use.key != "vmstate"
+        and all(volume.name != use.name for volume in plan.saved(guest))
     ]
     notes = " ".join(_lesser_losses(plan))
     messages, advice = [], []
@@ -159,16 +181,17 @@ def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
 
 
 def _lesser_losses(plan: BackupPlan) -> Iterator[str]:
-    lost = [use for one in plan.guests.sitting_out for use in plan.lost(one)]
-    guests = [one for one in plan.backed_up if plan.places.configs[one.vmid].has_snapshots]
+    """Yield a sentence for each smaller loss: snapshots, CD images, replication jobs and excluded files."""
+    lost = [use for guest in plan.guests.sitting_out for use in plan.lost(guest)]
+    guests = [guest for guest in plan.backed_up if plan.places.configs[guest.vmid].has_snapshots]
     guests += [use.guest for use in lost if use.key == "vmstate"]
-    if names := list(dict.fromkeys(one.label for one in guests)):
+    if names := list(dict.fromkeys(guest.label for guest in guests)):
         yield f"These guests lose the earlier states to which they can be rolled back: {listed(names, 20)}."
     if images := [f"{use.name} of {use.guest.vmid}" for use in lost if ":iso/" in use.name]:
         yield f"These CD images do not come back: {listed(images, 20)}."
-    restored = {one.vmid for one in plan.backed_up}
+    restored = {guest.vmid for guest in plan.backed_up}
     if jobs := [job.id for job in jobs_of(plan.places.facts) if job.guest in restored]:
         yield f"These replication jobs are disabled afterwards, until you set them up again: {listed(jobs)}."
     storage = plan.places.storages.get(plan.storage)
-    if storage is not None and storage.kind == "pbs" and any(one.kind == "lxc" for one in plan.backed_up):
+    if storage is not None and storage.kind == "pbs" and any(guest.kind == "lxc" for guest in plan.backed_up):
         yield f"If a container has a file .pxarexclude, its backup on {storage.id} lacks what that names."

@@ -36,12 +36,12 @@ class _Status:
 
 
 async def has_exclusions(run: Run) -> bool:
-    """No option of vzdump overrides `exclude-path` of /etc/vzdump.conf."""
+    """Whether /etc/vzdump.conf of the node has `exclude-path`, which no option of vzdump overrides."""
     return "yes" in await output_of(run, shell(_SCRIPT, "exclusions"))
 
 
 async def read_room(run: Run, node: str, storage: str) -> int:
-    """In bytes."""
+    """Return the free bytes of a storage on a node. Raises `ClusterFailed` if it is not active there."""
     path = f"/nodes/{node}/storage"
     for row in rows(await _get(run, path, "--storage", storage), path):
         if (status := parse(_Status, row, path)).active:
@@ -50,7 +50,10 @@ async def read_room(run: Run, node: str, storage: str) -> int:
 
 
 async def read_last_start(run: Run, guest: StoredGuest) -> str:
-    """The ID of that task, if the node still has it. A backup starts a virtual machine without one."""
+    """Return the UPID of the task that last started the guest, or "" if the node lists none.
+
+    A backup starts a virtual machine without such a task.
+    """
     path, kind = f"/nodes/{guest.node}/tasks", "vzstart" if guest.kind == "lxc" else "qmstart"
     options = ["--vmid", str(guest.vmid), "--typefilter", kind, "--source", "all", "--limit", "1"]
     options += ["--statusfilter", "ok,warning,unknown"]  # A start without disks has changed nothing.
@@ -58,6 +61,7 @@ async def read_last_start(run: Run, guest: StoredGuest) -> str:
 
 
 async def _get(run: Run, path: str, *options: str) -> object:
+    """Run `pvesh get` for an API path on the node, and return the parsed JSON."""
     try:
         return json.loads(await output_of(run, shell(_GET, path, *options)))
     except ValueError as exc:
@@ -65,22 +69,28 @@ async def _get(run: Run, path: str, *options: str) -> object:
 
 
 async def shut_down(run: Run, guest: BackedUpGuest) -> None:
-    """It also waits for the backup of an earlier attempt."""
+    """Shut the guest down and wait for that. It also waits for the backup of an earlier attempt."""
     await output_of(run, shell(_SCRIPT, "stop", guest.program, str(guest.vmid), f"{SHUTDOWN_SECONDS:.0f}"))
 
 
 async def back_up(run: Run, guest: StoredGuest, keys: Collection[str], storage: str, attempt: str) -> str:
-    """Of the volumes with these keys. Returns the volume ID, which is the same for the same `attempt`."""
-    for one in guest.disks:
-        if guest.kind == "lxc" and one.key in keys:
-            await _require_one_file_system(run, one.name)
+    """Back up the guest's volumes with these keys to `storage`, and return the backup's volume ID.
+
+    The same `attempt` returns the same backup.
+    """
+    for disk in guest.disks:
+        if guest.kind == "lxc" and disk.key in keys:
+            await _require_one_file_system(run, disk.name)
     words = (guest.program, str(guest.vmid), attempt, storage, *_changes(guest, keys))
     name = (await output_of(run, shell(_SCRIPT, "back_up", *words))).strip().partition("'")[2].rstrip("'")
     return f"{storage}:backup/{name.rpartition('/')[2] if name.startswith('/') else name}"
 
 
 async def _require_one_file_system(run: Run, volume: str) -> None:
-    """vzdump skips a dataset or subvolume inside a container's volume, and succeeds."""
+    """Raise `ClusterFailed` if a container's volume contains datasets or subvolumes that have files.
+
+    vzdump would skip them, and succeed.
+    """
     if nested := (await output_of(run, shell(_SCRIPT, "nested", volume))).strip().splitlines():
         raise ClusterFailed(
             f"its backup would lack the datasets or subvolumes {one_line(', '.join(nested))}. "
@@ -100,6 +110,7 @@ def options_for(guest: StoredGuest, keys: Collection[str]) -> list[TemporaryOpti
 
 
 def _changes(guest: StoredGuest, keys: Collection[str]) -> Iterator[str]:
+    """Yield each configuration line whose `backup` option has to change: the original, then the new one."""
     for option in options_for(guest, keys):
         line = guest.config.settings[option.key]
         yield from (f"{option.key}: {line}", f"{option.key}: {option.applied_to(line)}")
@@ -116,14 +127,18 @@ async def read_left_options(run: Run, vmid: int) -> list[TemporaryOption]:
 
 
 def _backup_option(line: str) -> str | None:
+    """Return the value of `backup=` in a volume's configuration line, or None if it has none."""
     found = re.search(r"[ ,]backup=([^,]*)", line)
     return found[1] if found else None
 
 
 async def require_complete(run: Run, guest: StoredGuest, keys: Collection[str], volume: str) -> None:
-    """On any node that has its storage. It opens the backup as a restore does."""
+    """Raise `ClusterFailed` unless the backup is listed, fits the guest, and has all volumes in `keys`.
+
+    It works on any node that has the storage, and opens the backup as a restore does.
+    """
     listed = await backups.read_backups(run, volume.partition(":")[0], [guest.vmid])
-    if (found := next((one for one in listed if one.volume == volume), None)) is None:
+    if (found := next((backup for backup in listed if backup.volume == volume), None)) is None:
         raise ClusterFailed(f"its storage does not list {volume}")
     if not (problem := found.defect):
         content = await backups.read_content(run, found)
@@ -134,18 +149,26 @@ async def require_complete(run: Run, guest: StoredGuest, keys: Collection[str], 
 
 
 async def read_through(run: Run, volume: str) -> None:
-    """A backup server has no such file. It checks each piece when it arrives."""
+    """Read a `.zst` backup file to its end, and raise `ClusterFailed` if it is damaged.
+
+    A backup server has no such file. It checks each chunk when it arrives.
+    """
     if volume.endswith(".zst") and (done := await run(shell(_SCRIPT, "read", volume))).exit_status != 0:
         raise ClusterFailed(f"{volume} cannot be read to its end: {done.last_lines}")
 
 
 async def protect(run: Run, node: str, volume: str) -> None:
-    """Then no job prunes it, and it takes the place of no other backup in the retention."""
+    """Protect a backup, so that no job prunes it and it displaces no other backup in the retention."""
     await output_of(run, shell(_PROTECT, node, volume))
 
 
 async def resume(run: Run, guests: Iterable[BackedUpGuest], *, starts: bool) -> Mapping[int, str]:
-    """End a running backup, and undo what it has changed. Returns why a guest is not as before."""
-    words = (word for one in guests for word in (one.program, str(one.vmid), str(int(starts and one.ran))))
-    said = await output_of(run, shell(_SCRIPT, "resume", *words))
-    return {int(vmid): one_line(why) for vmid, why in re.findall(r"(?m)^failed ([0-9]{1,9}) ?(.*)$", said)}
+    """End a running backup of each guest and undo its changes.
+
+    With `starts`, start those that ran. Returns, by guest ID, why a guest is not as before.
+    """
+    words = (
+        word for guest in guests for word in (guest.program, str(guest.vmid), str(int(starts and guest.ran)))
+    )
+    output = await output_of(run, shell(_SCRIPT, "resume", *words))
+    return {int(vmid): one_line(why) for vmid, why in re.findall(r"(?m)^failed ([0-9]{1,9}) ?(.*)$", output)}

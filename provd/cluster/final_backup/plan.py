@@ -18,47 +18,56 @@ from provd.proxmox.read.guest_config import Volume
 
 @frozen(slots=False)
 class BackupPlan:
+    """The proposed final backups of a node's guests, derived from the current facts."""
+
     places: Places
     guests: GuestPlan
 
     @classmethod
     def of(cls, stop_request: StopRequest, facts: StopFacts) -> Self | None:
-        """None: no guest sits out, or the operation has decided that already."""
+        """Return the plan, or None if no guest stays for a final backup or the plan is fixed already."""
         if stop_request.sit_out is None or stop_request.sit_out.guests is not None:
             return None
         guests = plan_guests(stop_request, facts)
         return cls(Places(stop_request, facts), guests) if guests.sitting_out else None
 
     def lost(self, guest: Guest) -> list[Use]:
-        return [one for one in self.places.uses(guest) if self.places.is_lost(one.place)]
+        """Return the volumes and paths of the guest that the installation erases."""
+        return [use for use in self.places.uses(guest) if self.places.is_lost(use.place)]
 
     def saved(self, guest: Guest) -> list[Volume]:
-        """Those of its lost volumes that vzdump can include."""
+        """Return the guest's volumes that the installation erases and that vzdump can include."""
         config = self.places.configs[guest.vmid]
-        names = {one.name for one in self.lost(guest) if one.is_data and one.storage}
+        names = {use.name for use in self.lost(guest) if use.is_data and use.storage}
         unused = ("unused",) if config.settings.get("bios") == "ovmf" else ("unused", "efidisk")
-        return [one for one in config.volumes() if one.name in names and not one.key.startswith(unused)]
+        return [
+            volume
+            for volume in config.volumes()
+            if volume.name in names and not volume.key.startswith(unused)
+        ]
 
     @cached_property
     def backed_up(self) -> Sequence[Guest]:
-        return [one for one in self.guests.sitting_out if self.saved(one)]
+        """The guests that stay and have at least one volume to back up."""
+        return [guest for guest in self.guests.sitting_out if self.saved(guest)]
 
     @cached_property
     def size(self) -> int:
-        """In bytes, if all volumes are full and cannot be compressed."""
-        return sum(volume.size for one in self.backed_up for volume in self.saved(one))
+        """The total bytes of the backups, if all volumes are full and cannot be compressed."""
+        return sum(volume.size for guest in self.backed_up for volume in self.saved(guest))
 
     @cached_property
     def objections(self) -> Mapping[str, str]:
-        """For each storage for backups that the node has. Empty: its place is fit."""
-        return {one.id: next(self._objections(one), "") for one in self.places.backup_storages}
+        """For each backup storage of the node, the first reason why it is unfit, or "" if it is fit."""
+        return {storage.id: next(self._objections(storage), "") for storage in self.places.backup_storages}
 
     @cached_property
     def choices(self) -> Mapping[str, int]:
-        """The free bytes of the storages that are fit and answer. The best one comes first."""
-        room = {name: one for name, one in self.places.facts.backup_room.items() if isinstance(one, int)}
+        """The free bytes of each backup storage that is fit and answers. The best one comes first."""
+        room = {name: free for name, free in self.places.facts.backup_room.items() if isinstance(free, int)}
 
         def rank(name: str) -> tuple[bool, bool, int]:
+            """Return a storage's sort key: large enough first, then outside the node, then most free space."""
             is_inside = self.places.of_backups(self.places.storages[name]).on_node
             return room[name] < self.size, is_inside and room[name] >= self.size, -room[name]
 
@@ -66,29 +75,35 @@ class BackupPlan:
 
     @property
     def storage(self) -> str:
-        """The owner's choice need not be among the `choices`."""
+        """The storage for the backups: the owner's choice, even if unfit, or else the best of `choices`."""
         wanted = self.places.stop_request.sit_out
         return (wanted.storage if wanted else "") or next(iter(self.choices), "")
 
     def reader(self, name: str) -> str:
-        """Another node proves that the storage does not need this one."""
+        """Return the node that verifies the backups on the storage `name`: if possible, another one.
+
+        Another node proves that the storage does not need this one.
+        """
         facts, storage = self.places.facts, self.places.storages[name]
         assert facts.member is not None, "only a node has guests"
         is_shared = storage.shared and not self.places.of_backups(storage).on_node
-        others = (one for one in facts.targets if is_shared and (not storage.nodes or one in storage.nodes))
+        others = (
+            node for node in facts.targets if is_shared and (not storage.nodes or node in storage.nodes)
+        )
         return next(others, facts.member.name)
 
     def decided(self) -> FinalBackupPlan:
+        """Return the plan in the form that the operation stores, with the guests in reverse start order."""
         backed_up_guests = tuple(
             BackedUpGuest(
-                vmid=one.vmid,
-                kind=one.kind,
-                name=one.name,
-                uses=self.places.configs[one.vmid].belongings,
-                erased=tuple(volume.key for volume in self.saved(one)),
-                serves=self.places.present_servers.of_guest(one.vmid),
+                vmid=guest.vmid,
+                kind=guest.kind,
+                name=guest.name,
+                uses=self.places.configs[guest.vmid].belongings,
+                erased=tuple(volume.key for volume in self.saved(guest)),
+                serves=self.places.present_servers.of_guest(guest.vmid),
             )
-            for one in sorted(self.guests.sitting_out, key=self._start_rank, reverse=True)
+            for guest in sorted(self.guests.sitting_out, key=self._start_rank, reverse=True)
         )
         storage = self.storage if self.storage in self.choices else ""
         return FinalBackupPlan(
@@ -96,7 +111,8 @@ class BackupPlan:
         )
 
     def _start_rank(self, guest: Guest) -> tuple[int, float, int]:
-        roles = (list(Role).index(one.role) for one in self.places.present_servers.of_guest(guest.vmid))
+        """Return the sort key for a guest's start: infrastructure guests first, then `startup` order, ID."""
+        roles = (list(Role).index(server.role) for server in self.places.present_servers.of_guest(guest.vmid))
         config = self.places.configs[guest.vmid]
         order = config.options("startup", "order").get("order", "")
         rank = int(order) if order.isdecimal() else math.inf
@@ -105,6 +121,7 @@ class BackupPlan:
         return min(roles, default=len(Role)), rank, guest.vmid
 
     def _objections(self, storage: Storage) -> Iterator[str]:
+        """Yield why a storage cannot hold the backups: it depends on this node or on its guests."""
         place, name, plan = self.places.of_backups(storage), self.places.facts.name, self.guests
         if self.places.of_server(storage, name).on_node:
             yield f"{name} serves it"

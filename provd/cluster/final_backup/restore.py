@@ -1,4 +1,4 @@
-"""Restores and starts the guests that have sat out, in whichever operation brings their node back."""
+"""Restores and starts the guests from their final backups, in whichever operation brings their node back."""
 
 from attrs import evolve
 
@@ -19,29 +19,36 @@ from provd.store.host_changes import Change
 
 
 async def _bring_back(context: Context) -> str:
+    """Restore the guests that stayed on the node from their final backups, and start those that ran.
+
+    Returns their names as text. Raises `Incomplete` if any is not back.
+    """
     if not (guests := recorded(context)):
         return "there are none"
     await context.services[MembershipLock].release(context.operation)  # Other hosts need not wait for this.
     try:
         if failed := await commands.resume(context.run, guests.values(), starts=False):
             raise ClusterFailed("; ".join(f"guest {vmid}: {why}" for vmid, why in failed.items()))
-        fates = await restore_steps.settled_recoveries(context)
+        recoveries = await restore_steps.settled_recoveries(context)
         # The owner may have removed a guest, or rescued it onto another node.
-        here = guests.keys() & {one.guest.vmid for one in fates if not one.guest.has_moved}
-        orders = [one for one in restore_steps.chosen(context) if one.vmid in here]
-        problems = await restore_steps.carry_out_in_order(context, orders, fates)
+        here = guests.keys() & {
+            recovery.guest.vmid for recovery in recoveries if not recovery.guest.has_moved
+        }
+        orders = [order for order in restore_steps.chosen(context) if order.vmid in here]
+        problems = await restore_steps.carry_out_in_order(context, orders, recoveries)
     except ClusterFailed as exc:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, f"its guests are not back: {exc}") from exc
     progress = context.store.read(lambda db: guest_progress.of(db, context.operation.id))
-    ordered = {one.vmid for one in orders}
-    back = ordered & {one.vmid for one in progress if one.stage is GuestStage.DONE}
+    ordered = {order.vmid for order in orders}
+    back = ordered & {entry.vmid for entry in progress if entry.stage is GuestStage.DONE}
 
     def settle(change: Change) -> None:
+        """Delete the final backup records, except of failed restores, and the finished guest tasks."""
         final_backup.remove(change.db, context.host_id, guests.keys() - (ordered - back))
         for vmid in back:
             guest_orders.remove(change.db, context.host_id, vmid)
 
-    for gone in (one for one in guests.values() if one.backup and one.vmid not in here):
+    for gone in (guest for guest in guests.values() if guest.backup and guest.vmid not in here):
         message = f"guest {gone.label} is not on {context.node}, so provd does not restore {gone.backup}"
         await context.report(Event.GUEST_STAYS, message, Level.WARNING)
     await context.fleet.change(settle)
@@ -58,9 +65,12 @@ BRING_BACK = Step(
     name=unfinished_steps.BRING_BACK,
     title="Bring back the guests that have stayed",
     do=_bring_back,
-    when=lambda it: is_planned(it) or unfinished_steps.BRING_BACK in it.owed,
+    when=lambda situation: is_planned(situation) or unfinished_steps.BRING_BACK in situation.owed,
 )
 STEPS = (
     BRING_BACK,
-    evolve(shutdown.RETURN_TO_HA, when=lambda it: is_planned(it) or unfinished_steps.RETURN_TO_HA in it.owed),
+    evolve(
+        shutdown.RETURN_TO_HA,
+        when=lambda situation: is_planned(situation) or unfinished_steps.RETURN_TO_HA in situation.owed,
+    ),
 )

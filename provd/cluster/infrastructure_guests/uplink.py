@@ -1,4 +1,4 @@
-"""Whether a new system can download packages, while its router or name server is one of its own guests."""
+"""Whether a new system can download packages, while its router or DNS server is one of its own guests."""
 
 from collections.abc import Awaitable, Callable, Sequence
 from importlib.resources import files
@@ -28,61 +28,80 @@ _REPOSITORIES = files(__package__).joinpath("repositories.sh").read_text()
 
 
 def dead_servers(context: Context) -> Sequence[Server]:
+    """Return the infrastructure guests that went down with the host of the operation."""
     return context.store.read(lambda db: servers_of(db, context.host_id))
 
 
 def servers_of(db: Db, host_id: HostId) -> Sequence[Server]:
-    """Those that had died with the host at its last replacement, and those that sit out."""
-    past, sitting = replace.current(db, host_id), final_backup.of(db, host_id)
-    died = [one for one in (past.servers if past else ()) if one.vmid not in sitting]
-    return [*died, *(server for one in sitting.values() if one.ran for server in one.serves)]
+    """Return the infrastructure guests that are down with the host.
+
+    They had died with it at its last replacement, or were shut down for a final backup.
+    """
+    past, backed_up = replace.current(db, host_id), final_backup.of(db, host_id)
+    died = [server for server in (past.servers if past else ()) if server.vmid not in backed_up]
+    return [*died, *(server for guest in backed_up.values() if guest.ran for server in guest.serves)]
 
 
 def mark_servers_unfinished(db: Db, host_id: HostId, servers: Sequence[Server]) -> None:
+    """Record unfinished steps to start these infrastructure guests: network ones, and the others."""
     for step, is_network in ((START_NETWORK, True), (START_SERVERS, False)):
-        if names := [str(one) for one in servers if (one.role in NETWORK) is is_network]:
+        if names := [str(server) for server in servers if (server.role in NETWORK) is is_network]:
             unfinished_steps.put(db, host_id, step, f"It still needs {' and '.join(dict.fromkeys(names))}.")
 
 
 def awaited_mounts(context: Context) -> frozenset[str]:
+    """Return the mount points of the shares whose infrastructure guests provd still has to start."""
     servers = dead_servers(context) if context.has_unfinished(START_SERVERS) else ()
-    return frozenset(one.path for one in servers if one.path)
+    return frozenset(server.path for server in servers if server.path)
 
 
 async def why_cut_off(context: Context) -> str:
-    """Empty: apt can try. A second name server or a spare router may do the job of the guest."""
+    """Return why the node cannot download packages until its router or DNS guest runs, or "" if apt can try.
+
+    A second DNS server or a spare router may do the job of the guest.
+    """
     servers = (
-        [one for one in dead_servers(context) if one.role in NETWORK]
+        [server for server in dead_servers(context) if server.role in NETWORK]
         if context.has_unfinished(START_NETWORK)
         else []
     )
     if not servers:
         return ""
     with trio.move_on_after(TRY_SECONDS):
-        silent = [one for one in servers if one.role is Role.GATEWAY and await why_silent(context.run, one)]
+        silent = [
+            server
+            for server in servers
+            if server.role is Role.GATEWAY and await why_silent(context.run, server)
+        ]
         if not silent and await resolves(context):
             return ""
     return f"{context.node} cannot download packages without {' and '.join(dict.fromkeys(map(str, servers)))}"
 
 
 async def resolves(context: Context) -> bool:
+    """Whether the node can resolve a name on the internet within `TRY_SECONDS`."""
     with trio.move_on_after(TRY_SECONDS):
         return (await context.run(shell(_RESOLVES))).exit_status == 0
     return False
 
 
 async def reaches_repository(run: Callable[[str], Awaitable[Completed]]) -> bool:
+    """Whether a package repository of the node answers it within `REPOSITORY_SECONDS`."""
     with trio.move_on_after(REPOSITORY_SECONDS):
         return "answers" in (await run(shell(_REPOSITORIES))).stdout.split()
     return False
 
 
 async def downloads_wait(context: Context) -> bool:
+    """Whether package downloads are postponed: a later step does them, or the node has no uplink yet."""
     return (context.has_unfinished(CATCH_UP) and context.plans(CATCH_UP)) or bool(await why_cut_off(context))
 
 
 async def wait_for_uplink(context: Context) -> None:
-    """It gives up quietly, because a local mirror needs no internet."""
+    """Wait up to `UPLINK_SECONDS` until the node's router and DNS server work.
+
+    A timeout is no error, because a local mirror needs no internet.
+    """
     pauses = Pauses(POLL_SECONDS)
     with trio.move_on_after(UPLINK_SECONDS):
         while await why_cut_off(context):

@@ -1,4 +1,4 @@
-"""Waits until a server answers a node. A guest runs long before its service does."""
+"""Waits until an infrastructure guest answers a node. A guest runs long before its service does."""
 
 from importlib.resources import files
 
@@ -20,7 +20,10 @@ _ANSWERS = FUNCTIONS + files(__package__).joinpath("wait.sh").read_text()
 
 
 async def wait_until_answers(run: Run, server: Server, seconds: float = WAIT_SECONDS) -> str:
-    """Returns why it has not answered in time. It does not wait for a server that cannot be asked."""
+    """Poll the server from a node until it answers.
+
+    Return "" then, or the reason after `seconds`. It does not wait for a server that cannot be probed.
+    """
     pauses, reason = Pauses(POLL_SECONDS), "no response"
     with trio.move_on_after(seconds):
         while reason := await why_silent(run, server):
@@ -30,7 +33,10 @@ async def wait_until_answers(run: Run, server: Server, seconds: float = WAIT_SEC
 
 
 async def why_silent(run: Run, server: Server) -> str:
-    """One attempt. To list a storage, Proxmox VE mounts it or logs in to its server."""
+    """Probe the server once from a node. Return why it did not answer, or "" if it did or cannot be probed.
+
+    A storage is probed by listing it, for which Proxmox VE mounts it or logs in to its server.
+    """
     try:
         with trio.fail_after(TRY_SECONDS):
             if server.storage and not server.path:

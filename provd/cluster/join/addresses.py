@@ -38,35 +38,38 @@ printf '\\n%s %s\\n' "$1" "$2" >>"${PROVD_ROOT:-}/etc/hosts"
 
 
 async def read_addresses(session: Session) -> Sequence[IPInterface]:
-    """Raises `ClusterFailed`."""
+    """Return the host's global and site-local IP addresses with their prefixes. Raises `ClusterFailed`."""
     output = await output_of(session.run, shell("ip -o address"))
-    found = []
+    addresses = []
     for text in re.findall(r" inet6? (\S+) .*scope (?:global|site)", output):
         with suppress(ValueError):
-            found.append(ip_interface(text))
-    return found
+            addresses.append(ip_interface(text))
+    return addresses
 
 
 async def resolve_names(
     admin: ClusterAdmin, cluster: Cluster, hostname: str, password: Secret | None
 ) -> Mapping[str, IPAddress]:
-    """The link names of the members other than `hostname`, as one of them resolves them.
+    """Return the IP address of each host name in the other nodes' corosync links, as one of them resolves it.
 
-    Raises `ClusterFailed`.
+    Raises `ClusterFailed` if a name has none.
     """
     names = link_names(cluster.without_node(hostname))
     if not names:
         return {}
     done = await admin.run_in_any_shell(shell(_RESOLVE, *names), avoid=hostname, password=password)
     answers = dict(word.partition("=")[::2] for word in done.stdout.split())
-    found = {name: address for name in names if (address := ip_or_none(answers.get(name, "")))}
-    if missing := [name for name in names if name not in found]:
+    resolved = {name: address for name in names if (address := ip_or_none(answers.get(name, "")))}
+    if missing := [name for name in names if name not in resolved]:
         raise ClusterFailed(f"a node cannot resolve {', '.join(missing)} from corosync.conf")
-    return found
+    return resolved
 
 
 async def add_names(session: Session, names: Mapping[str, IPAddress]) -> None:
-    """Write those to /etc/hosts that the host does not resolve like the members. Raises `JoinFailed`."""
+    """Add each name to the host's /etc/hosts, unless it resolves to that address already.
+
+    Raises `JoinFailed`.
+    """
     for name, address in names.items():
         done = await session.run(shell(_ADD_NAME, str(address), name))
         if done.exit_status != 0:

@@ -1,8 +1,8 @@
 """How a new host joins the cluster, without a credential of the cluster on the host.
 
-provd adds the host through an existing member and hands it what every member has: corosync's key and
-configuration. The host finishes with the programs of Proxmox VE. Then an existing member must confirm that
-the host is online in a cluster with quorum, has its address, and serves the certificate that the others know.
+provd adds the host through an existing node and hands it what every node has: corosync's key and
+configuration. The host finishes with the programs of Proxmox VE. Then an existing node must confirm that the
+host is online in a cluster with quorum, has its address, and serves the certificate that the others know.
 
 After a lost connection or a restart of provd, everything runs again from the top. A join that was started on
 the host is watched and not started twice.
@@ -39,54 +39,65 @@ from provd.system.ssh import AuthRefused, Session
 POLL_SECONDS = 1.0
 
 REFUSED_SECONDS = 150.0
-"""How long the cluster may refuse the host: a member restarts, or a lock on corosync.conf must expire, which
-takes 120 s."""
+"""How long the cluster may refuse the host: a node reboots, or a lock on corosync.conf must expire, which
+takes 120 s.
+"""
 
 CERTIFICATE_SECONDS = 180.0
-"""How long the new member may serve the certificate from before the join: pveproxy was seen to do so for 6 to
-37 s."""
+"""How long the new node may serve the certificate from before the join. pveproxy was seen to do so for 6 to
+37 s.
+"""
 
 ANSWER_SECONDS = 10.0
-"""How long it may not answer at all: the cluster's firewall may not let provd in."""
+"""How long the new node may not answer at all. The cluster's firewall may not let provd in."""
 
 REMOVAL_SECONDS = 20.0
 """How long a failed or cancelled join may take to remove the host from the cluster."""
 
 MayBeOff = Callable[[OperationContext], Awaitable[Collection[str]]]
-"""`Gate.may_be_off`."""
+"""A function that returns the other nodes in maintenance, like `Gate.may_be_off`."""
 
 
 class ClusterJoin:
+    """Adds the host of an operation to the cluster, and removes its entry again after a failure."""
+
     def __init__(self, membership_lock: MembershipLock, admin: ClusterAdmin, may_be_off: MayBeOff) -> None:
         self._may_be_off = may_be_off
         self._membership_lock = membership_lock
         self._admin = admin
 
     async def acquire_lock(self, context: OperationContext) -> None:
-        """Wait until the cluster can accept the host, then take the membership lock: it is `joining`."""
+        """Wait until the cluster can accept the host, then take the membership lock and mark it `joining`."""
         if context.host.state is State.JOINING:  # since before a restart of provd
             await self._membership_lock.acquire(context.operation)
             return
 
         async def reason_to_wait(changing: frozenset[str]) -> str | None:
+            """Return why the cluster cannot accept the host yet, or None if it can."""
             cluster = await self._admin.cluster(context.password, avoid=context.operation.hostname)
             off = await self._may_be_off(context)
             votes = joining_votes(cluster, context.operation.hostname, context.membership)
             return obstacle(cluster, context.operation.hostname, changing, off, votes=votes)
 
         def begin(change: Change) -> None:
+            """Move the host to the state `joining`."""
             change.fact(context.host.id, Fact.JOIN_STARTED, "joining the cluster")
 
         await self._membership_lock.acquire(context.operation, reason_to_wait, begin)
 
     async def run(self, context: OperationContext, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
-        """Return when another member confirms the host as a member. The caller sets the deadline.
+        """Join the host to the cluster, and wait until another node confirms that.
 
-        `links` are the addresses that the operator has chosen for corosync. Raises `ClusterFailed`.
+        `links` are the addresses that the operator has chosen for corosync. Raises `ClusterFailed`. The
+        caller sets the deadline.
         """
         files: CorosyncFiles | None = None
 
         async def join(session: Session) -> None:
+            """Add the host and start the join on it, unless that has started already.
+
+            Then wait for its end.
+            """
             nonlocal files
             progress = await session.run(commands.progress_command(context.operation.id))
             if progress.exit_status == commands.NOT_STARTED:
@@ -95,7 +106,7 @@ class ClusterJoin:
                 await _start(context, session, files)
             await _wait_until_joined(context, session)
 
-        # An older database may not know that provd has removed its key. Another member decides then.
+        # An older database may not know that provd has removed its key. Another node decides then.
         with suppress(AuthRefused):
             await ssh.run(context, join)
         await release_guard(context, self._admin, await self._verify(context, ssh.address))
@@ -105,7 +116,10 @@ class ClusterJoin:
     async def _add_with_retries(
         self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
-        """Add the host to the cluster. Try again for a while if the cluster refuses it."""
+        """Clean up an earlier failed join, add the host to the cluster, and return corosync's files for it.
+
+        It tries again for `REFUSED_SECONDS` while the cluster refuses the host.
+        """
         undone = await session.run(commands.undo_command())
         if undone.exit_status != 0:
             raise JoinFailed(
@@ -131,7 +145,11 @@ class ClusterJoin:
     async def _add(
         self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
-        """List the host as a member; an entry that it has already is used again."""
+        """Check that the host can join, add it to corosync.conf through another node, and return corosync's
+        files.
+
+        An entry that it has already is used again.
+        """
         hostname, options = await _own_name(context, session), context.host.options
         cluster = await self._admin.cluster(context.password, avoid=hostname)
         if cluster.node(hostname) is not None and not cluster.quorate:
@@ -164,7 +182,10 @@ class ClusterJoin:
         return await self._admin.add_node(hostname, request, context.password)
 
     async def _verify(self, context: OperationContext, address: IPAddress) -> Cluster:
-        """Return the cluster once another node sees the host online, with the certificate that it knows."""
+        """Wait until another node sees the host online, with the certificate that it knows.
+
+        Return the cluster.
+        """
         hostname, reported = context.operation.hostname, ""
         pauses = Pauses(POLL_SECONDS)
         while True:
@@ -188,7 +209,10 @@ class ClusterJoin:
     # --- after a failure ---
 
     async def remove_entry(self, context: OperationContext, *, may_have_joined: bool = False) -> str:
-        """Remove the host from the cluster again. Returns what is left there, and how to remove it."""
+        """Remove the host from the cluster after a failed join, if that is safe.
+
+        Returns what is left there and how to remove it, or "" if nothing is.
+        """
         hostname = context.operation.hostname
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
@@ -207,7 +231,10 @@ class ClusterJoin:
 
 
 async def _own_name(context: OperationContext, session: Session) -> str:
-    """The entry must be spelled like the system, which an earlier release has installed in lower case."""
+    """Return the node's name as its system spells it, or the expected name if it differs in more than case.
+
+    The entry must be spelled like the system, which an earlier release has installed in lower case.
+    """
     own = (await session.run(commands.name_command())).stdout.strip()
     return own if own.isascii() and own.lower() == context.node.lower() else context.node
 
@@ -220,7 +247,7 @@ def was_added(context: OperationContext) -> bool:
 
 
 async def _start(context: OperationContext, session: Session, files: CorosyncFiles) -> None:
-    """Start to join on the host."""
+    """Send corosync's key and configuration to the host, and start the join there. Raises `JoinFailed`."""
     started = await session.run(
         commands.start_command(context.operation.id), stdin=commands.start_input(files)
     )
@@ -232,7 +259,7 @@ async def _start(context: OperationContext, session: Session, files: CorosyncFil
 
 
 async def _wait_until_joined(context: OperationContext, session: Session) -> None:
-    """Report each step of the host. Raises `JoinFailed`."""
+    """Poll the join on the host until it has finished, and log each of its steps. Raises `JoinFailed`."""
     reported = ""
     pauses = Pauses(POLL_SECONDS)
     while True:
@@ -252,9 +279,9 @@ async def _wait_until_joined(context: OperationContext, session: Session) -> Non
 async def wait_for_certificate(
     hostname: str, compare: Callable[[], Awaitable[None]], report: Callable[[str], Awaitable[None]]
 ) -> None:
-    """Wait until a new member serves the certificate that the cluster knows: until `compare` succeeds.
+    """Wait until a new node serves the certificate that the cluster knows: until `compare` succeeds.
 
-    Raises `JoinFailed` if it keeps serving another one. A member that does not answer is only reported.
+    Raises `JoinFailed` if it keeps serving another one. A node that does not answer is only reported.
     """
     began = trio.current_time()
     failure = ClusterFailed("it did not answer")

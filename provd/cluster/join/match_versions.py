@@ -1,4 +1,4 @@
-"""Brings a new system to the package versions of the other members, and judges by the result."""
+"""Brings a new system to the package versions of the other nodes, and checks the result."""
 
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
@@ -38,7 +38,7 @@ from provd.system.ssh import Completed
 
 INSTALL_SECONDS = 3600.0
 KEY_NEEDED = timedelta(hours=2)
-"""apt only starts if the temporary SSH key lasts for the installation, the restart and the join."""
+"""How long the temporary SSH key must still be valid for apt to start: for installation, reboot and join."""
 MOST_NAMED = 8
 
 UNFINISHED = "provd has not seen it reach the package versions of the cluster."
@@ -46,24 +46,34 @@ UNFINISHED = "provd has not seen it reach the package versions of the cluster."
 
 @frozen(kw_only=True)
 class Plan:
+    """A simulated upgrade of the new system, with its checks."""
+
     found: Updates
     limited: bool
-    """It was made with the ceiling."""
+    """Whether it was made with the apt pins that cap versions at those of the cluster."""
     checks: Sequence[Check]
     left: Sequence[Lag]
-    """What would still be behind."""
+    """The packages that would still be behind."""
 
     @property
     def is_refused(self) -> bool:
-        """A repository that fails does not matter if the others have what is needed."""
-        return any(one.blocks for one in self.checks if one.name != "repositories")
+        """Whether a check blocks the upgrade.
+
+        A failing repository does not, since others may have what is needed.
+        """
+        return any(check.blocks for check in self.checks if check.name != "repositories")
 
     @property
     def drawbacks(self) -> tuple[bool, int, int]:
-        return self.is_refused, len(self.left), sum(not one.new for one in self.found.packages)
+        """The plan's sort key, lowest first: whether it is refused, packages still behind, removals."""
+        return self.is_refused, len(self.left), sum(not package.new for package in self.found.packages)
 
 
 async def _match(context: Context) -> str:
+    """Run the step that updates the host to the cluster's package versions. A first node needs nothing.
+
+    If the versions cannot be compared, it raises `Incomplete`, or `UpdateFailed` if apt may have run.
+    """
     if context.services.access.creates(context.host):
         return "it is the first node"
     context = await context.with_password()
@@ -83,6 +93,11 @@ async def _match(context: Context) -> str:
 
 
 async def _catch_up(context: Context) -> str:
+    """Upgrade the host's packages that are older than the cluster's, and return a summary.
+
+    It resumes an upgrade that has begun, and warns if the host is newer. Raises `Incomplete` if packages stay
+    behind.
+    """
     has_begun, obstacles = False, []
     if context.has_unfinished(MATCH_VERSIONS.name):
         if has_begun := await apt.has_started(context):
@@ -96,7 +111,7 @@ async def _catch_up(context: Context) -> str:
         has_begun, obstacles = await _install(context, own, wanted)
         own = await read_installed(context)
     if ahead := lags(wanted, own.versions, RUN_MACHINES):
-        newer = ", ".join(f"{one.name} {one.wanted} instead of {one.has}" for one in ahead)
+        newer = ", ".join(f"{lag.name} {lag.wanted} instead of {lag.has}" for lag in ahead)
         message = (
             f"{context.node} is newer than the cluster: it has {newer}. "
             "Virtual machines that start there may not migrate until you run `provd cluster update`"
@@ -113,17 +128,24 @@ async def _catch_up(context: Context) -> str:
 
 
 async def record_lags(context: Context, behind: Sequence[Lag]) -> None:
-    """The owner accepts them by dismissing the leftover of this step."""
+    """Store the packages that are behind the cluster.
+
+    The owner accepts them by dismissing the unfinished step.
+    """
     await context.fleet.change(lambda change: stored_lags.put(change.db, context.operation.id, behind))
 
 
 async def _read_cluster(context: Context) -> Cluster:
-    """It waits for a cluster that does not answer, as the join would."""
+    """Read the cluster's status through another node.
+
+    During an installation, wait for a cluster that does not answer, as the join would.
+    """
 
     async def read() -> Cluster:
         return await context.services.admin.cluster(context.password, avoid=context.node)
 
     async def silence(_: frozenset[str]) -> None:
+        """Raise `ClusterFailed` while the cluster does not answer, which makes the membership lock wait."""
         await read()
 
     try:
@@ -137,50 +159,62 @@ async def _read_cluster(context: Context) -> Cluster:
 
 
 async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
-    """Also returns the members that did not answer: one that has just joined is unreachable for a minute."""
+    """Return the package versions that the host should have, and the nodes that could not be asked.
+
+    They are the newest among the other nodes, or the earlier ones of the host if it is the only node. A node
+    that has just joined is unreachable for a minute.
+    """
     if revival_of(context) is not None:
         plan = await restore_plan(context)
         saved = installed(plan.old) if plan is not None else {}
-        return newest([{name: one.version for name, one in saved.items() if one.version}]), []
+        return newest([{name: package.version for name, package in saved.items() if package.version}]), []
     if not context.has_temporary_key and not context.avoided_node:
         return context.store.read(partial(_missed, context)), []
-    found, unread = [], {}
+    versions, unread = [], {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:
         if not node.online:
             unread[node.name] = "it is offline"
             continue
         try:
-            found.append(
+            versions.append(
                 await context.services.admin.versions(node.name, context.password, avoid=context.node)
             )
         except ClusterFailed as exc:
             unread[node.name] = str(exc)
     reasons = "; ".join(f"{name}: {why}" for name, why in unread.items())
-    if not found:
+    if not versions:
         raise ClusterFailed(reasons or "it has no other node")
     if unread:
         message = f"provd could not compare the packages with those of {reasons}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
-    return newest(found), list(unread)
+    return newest(versions), list(unread)
 
 
 def _missed(context: Context, db: Db) -> Versions:
-    """What the only node had before its replacement. Its saved settings may be of the new system by now."""
+    """Return the package versions that the only node had before its replacement and has not reached since.
+
+    Its configuration backup may be of the new system by now.
+    """
     return stored_lags.wanted(db, context.host_id, steps.last_planned(db, context.host_id, *NEW_SYSTEM_STEPS))
 
 
 async def read_installed(context: Context) -> Installed:
+    """Read the package versions, holds and sources that are installed on the host."""
     return parse_installed(await _run(context, installed_command()))
 
 
 async def _run(context: Context, command: str, stdin: bytes = b"") -> Completed:
+    """Run a command on the host. Raises `ClusterFailed` if it takes longer than `READ_SECONDS`."""
     with trio.move_on_after(READ_SECONDS):
         return await context.run(command, stdin)
     raise ClusterFailed(f"{context.node} did not answer within {duration(READ_SECONDS)}")
 
 
 async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[bool, list[str]]:
-    """Returns whether apt has run, and sentences about what was in its way."""
+    """Upgrade the host towards the `wanted` versions with apt, unless that is blocked or would not help.
+
+    Returns whether apt has run, and sentences about what was in its way.
+    """
     expiry = context.services.keys.expiry(context) if context.has_temporary_key else None
     if expiry is not None and expiry - now() < KEY_NEEDED:
         return False, ["The temporary SSH key expires too soon for an update before the join."]
@@ -193,12 +227,16 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
     if pins := version_cap.cap_preferences(wanted, offers, own.sources):
         if (done := await _run(context, version_cap.write_command(), pins.encode())).exit_status != 0:
             raise ClusterFailed(done.last_lines)
-        plan = min(await _plan(context, own, wanted, limited=True), plan, key=lambda it: it.drawbacks)
-    problems = (one for one in plan.checks if one.blocks or (one.name == "repositories" and one.advice))
-    obstacles = [f"{one.message} {one.advice}".strip() for one in problems]
+        plan = min(
+            await _plan(context, own, wanted, limited=True), plan, key=lambda candidate: candidate.drawbacks
+        )
+    problems = (
+        check for check in plan.checks if check.blocks or (check.name == "repositories" and check.advice)
+    )
+    obstacles = [f"{check.message} {check.advice}".strip() for check in problems]
     if plan.is_refused or plan.left == lags(own.versions, wanted):
         return False, obstacles
-    if removed := ", ".join(one.name for one in plan.found.packages if not one.new):
+    if removed := ", ".join(package.name for package in plan.found.packages if not package.new):
         await context.report(Event.UPDATE_NOTE, f"the update removes {removed}", Level.WARNING)
     if not context.has_temporary_key:  # Packages restart corosync and pve-cluster.
         await context.services[MembershipLock].acquire(context.operation)
@@ -208,15 +246,19 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
 
 
 async def _plan(context: Context, own: Installed, wanted: Versions, *, limited: bool) -> Plan:
-    found = parse_updates(await _run(context, commands.read_command(refresh=not limited, limited=limited)))
-    after = {**own.versions, **{one.name: one.new for one in found.packages if one.old and one.new}}
+    """Simulate an upgrade on the host: with the version caps if `limited`, else after `apt update`."""
+    updates = parse_updates(await _run(context, commands.read_command(refresh=not limited, limited=limited)))
+    after = {
+        **own.versions,
+        **{package.name: package.new for package in updates.packages if package.old and package.new},
+    }
     return Plan(
-        found=found, limited=limited, checks=check_updates(context.node, found), left=lags(after, wanted)
+        found=updates, limited=limited, checks=check_updates(context.node, updates), left=lags(after, wanted)
     )
 
 
 async def _follow(context: Context) -> list[str]:
-    """Returns why apt has failed."""
+    """Wait until apt has finished, and prepare the reboot. Returns a sentence about apt's failure, if any."""
     failure = None
     try:
         await apt.finish(context, INSTALL_SECONDS)
@@ -227,62 +269,74 @@ async def _follow(context: Context) -> list[str]:
 
 
 async def _prepare_restart(context: Context, failure: Reason | None = None) -> None:
-    """Follows each run of apt. A system with unfinished packages must not restart or join."""
-    found = parse_updates(await _run(context, commands.read_command(refresh=False)))
-    if found.is_unfinished:
-        failure = failure or Reason(f"{context.node} has unfinished packages", evidence=found.apt_errors)
+    """After each run of apt, make the host safe to reboot, and request a reboot if one is due.
+
+    A new kernel gets its DKMS drivers, or the running one is pinned. Raises `UpdateFailed` for unfinished
+    packages, with which a system must not reboot or join.
+    """
+    updates = parse_updates(await _run(context, commands.read_command(refresh=False)))
+    if updates.is_unfinished:
+        failure = failure or Reason(f"{context.node} has unfinished packages", evidence=updates.apt_errors)
         advice = f"On {context.node}, read /var/log/apt/term.log. {FINISH_PACKAGES}"
         raise UpdateFailed(failure.cause, evidence=failure.evidence, advice=[advice])
-    if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
-        await _keep_drivers(context, found)
-        await _avoid_failed_kernel(context, found)
-    if found.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
+    if updates.next_kernel not in ("", updates.kernel) and not updates.kernel_pinned:
+        await _keep_drivers(context, updates)
+        await _avoid_failed_kernel(context, updates)
+    if updates.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
         raise ClusterFailed(done.last_lines)
 
 
-async def _avoid_failed_kernel(context: Context, found: Updates) -> None:
-    """A new system restarts without a trial, so it would have no way back."""
-    if node := context.store.read(failed_kernels).get(found.next_kernel):
-        await drivers.pin(partial(_run, context), found.kernel)
+async def _avoid_failed_kernel(context: Context, updates: Updates) -> None:
+    """Pin the running kernel, with a warning, if the next one has failed on a node before.
+
+    A new system reboots without a kernel trial, so it would have no way back.
+    """
+    if node := context.store.read(failed_kernels).get(updates.next_kernel):
+        await drivers.pin(partial(_run, context), updates.kernel)
         message = (
-            f"kernel {found.next_kernel} did not work on {node}, so provd has pinned {found.kernel}. It gets "
-            f"no newer one until you run `provd host restart --unpin-kernel {context.node}`"
+            f"kernel {updates.next_kernel} did not work on {node}, so provd has pinned {updates.kernel}. "
+            f"It gets no newer one until you run `provd host restart --unpin-kernel {context.node}`"
         )
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 
 
-async def _keep_drivers(context: Context, found: Updates) -> None:
-    """DKMS skips a kernel without headers, and one of its drivers may carry the management network."""
+async def _keep_drivers(context: Context, updates: Updates) -> None:
+    """Build the DKMS drivers for the next kernel, or pin the running kernel if some are missing.
+
+    DKMS skips a kernel without headers, and one of its drivers may carry the management network.
+    """
     try:
         with trio.fail_after(INSTALL_SECONDS):
-            missing = await drivers.build_or_pin(context.run, found.kernel)
+            missing = await drivers.build_or_pin(context.run, updates.kernel)
     except (ProfileFailed, trio.TooSlowError) as exc:
         why = str(exc) or "it took too long"
-        cause = f"provd could not give kernel {found.next_kernel} the DKMS drivers: {why}"
+        cause = f"provd could not give kernel {updates.next_kernel} the DKMS drivers: {why}"
         raise UpdateFailed(cause, advice=["Install the headers of that kernel on the host."]) from exc
     if not missing:
         return
-    lacks = f"kernel {found.next_kernel} lacks the DKMS drivers {missing}"
+    lacks = f"kernel {updates.next_kernel} lacks the DKMS drivers {missing}"
     message = (
-        f"{lacks}, so provd has pinned {found.kernel}. Install the headers of the new kernel, then run "
+        f"{lacks}, so provd has pinned {updates.kernel}. Install the headers of the new kernel, then run "
         f"`provd host restart --unpin-kernel {context.node}`"
     )
     await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 
 
 async def _holds_and_pins(context: Context, own: Installed, behind: Sequence[Lag]) -> list[str]:
-    names = {one.name for one in behind}
+    """Return sentences about the owner's apt holds and pins that keep these packages behind."""
+    names = {lag.name for lag in behind}
     pinned = version_cap.parse_offers((await _run(context, version_cap.offers_command(names))).stdout).pinned
-    found = []
+    sentences = []
     if held := " ".join(sorted(names & own.held)):
-        found.append(f"provd respects your hold: release it with `apt-mark unhold {held}`.")
+        sentences.append(f"provd respects your hold: release it with `apt-mark unhold {held}`.")
     if listed := ", ".join(sorted(names & pinned)):
-        found.append(f"provd respects your pin of {listed}: change it in /etc/apt/preferences.d.")
-    return found
+        sentences.append(f"provd respects your pin of {listed}: change it in /etc/apt/preferences.d.")
+    return sentences
 
 
 def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) -> str:
-    first = sorted(behind, key=lambda it: it.name not in ("pve-manager", *RUN_MACHINES))[:MOST_NAMED]
+    """Return the message that the node's packages stay older than the cluster's, with the reasons."""
+    first = sorted(behind, key=lambda lag: lag.name not in ("pve-manager", *RUN_MACHINES))[:MOST_NAMED]
     more = f" and {len(behind) - len(first)} more" if len(behind) > len(first) else ""
     why = " ".join(obstacles) or "apt finds nothing newer. Give it the repositories of the other nodes."
     return (
@@ -292,6 +346,7 @@ def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) ->
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the sentence that apt keeps running after a cancellation, if it may have started."""
     if context.has_unfinished(MATCH_VERSIONS.name):
         yield apt.RUNS_ON.format(node=context.node)
 
@@ -300,7 +355,7 @@ MATCH_VERSIONS = Step(
     name=unfinished_steps.MATCH_VERSIONS,
     title="Update it to the cluster's versions",
     do=_match,
-    when=lambda it: it.joins,
+    when=lambda situation: situation.joins,
     keeps_login=True,
     on_cancel=_on_cancel,
 )

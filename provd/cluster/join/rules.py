@@ -19,10 +19,10 @@ def joining_votes(cluster: Cluster, hostname: str, membership: Membership) -> in
 def obstacle(
     cluster: Cluster, hostname: str, away: Collection[str], off: Collection[str] = (), *, votes: int
 ) -> str | None:
-    """Why `hostname` has to wait before it joins; None: it can join now.
+    """Return why `hostname` has to wait before it joins, or None if it can join now.
 
-    `away` are members that other operations are changing: they may be offline, and will be back or gone.
-    `off` are members in maintenance.
+    `away` are nodes that other operations are changing: they may be offline, and will be back or gone. `off`
+    are nodes in maintenance.
     """
     entry = cluster.node(hostname)
     if entry is not None and entry.online:
@@ -55,7 +55,7 @@ def obstacle(
 
 
 def membership_problem(cluster: Cluster, hostname: str, address: IPAddress) -> str | None:
-    """Why `cluster` does not prove that the host is a member in good standing; None when it does."""
+    """Return why the host is not an online node with this address in a cluster with quorum, else None."""
     node = cluster.node(hostname)
     if node is None:
         return f"the cluster does not list {hostname}"
@@ -69,7 +69,10 @@ def membership_problem(cluster: Cluster, hostname: str, address: IPAddress) -> s
 
 
 def has_address(node: Node, address: IPAddress) -> bool:
-    """Whether its API or a corosync link can have it. True also for a name, which only members resolve."""
+    """Whether the node's API or one of its corosync links can have this address.
+
+    Also True if it has no links, or a link is a name, which only nodes resolve.
+    """
     links = [ip_or_none(text) for text in node.links.values()]
     return not links or None in links or address in (node.address, *links)
 
@@ -77,14 +80,21 @@ def has_address(node: Node, address: IPAddress) -> bool:
 def fit_links(
     cluster: Cluster, hostname: str, addresses: Sequence[HostAddress], names: Mapping[str, IPAddress]
 ) -> dict[int, IPAddress]:
-    """An address for each corosync link. Raises `JoinFailed` if one is missing or another node has it."""
+    """Choose one of the host's addresses for each corosync link, by link number.
+
+    Raises `JoinFailed` if one is missing or another node has it.
+    """
     rest = cluster.without_node(hostname)
     wanted = corosync_links(rest, names)
-    links = {number: one.interface.ip for number, one in assign(wanted, addresses).items() if one.interface}
+    links = {
+        number: choice.interface.ip
+        for number, choice in assign(wanted, addresses).items()
+        if choice.interface
+    }
     if missing := [str(link) for link in wanted if link.number not in links]:
         raise JoinFailed(
             f"{hostname} has no address in the network of corosync {' and '.join(missing)}",
-            evidence=[f"its addresses: {', '.join(str(one.interface) for one in addresses)}"],
+            evidence=[f"its addresses: {', '.join(str(own.interface) for own in addresses)}"],
             advice=["Add one to `network` in its profile. Name a routed address in its option `links`."],
         )
     for node in rest.nodes:
@@ -99,9 +109,9 @@ def fit_links(
 
 
 def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None, *, added: bool = False) -> str:
-    """What a failed join left in the cluster, and how to remove it; empty: nothing.
+    """Return what a failed join has left in the cluster and how to remove it, or "" if nothing is left.
 
-    `added`: provd has written the entry, whose links need not have the host's management `address`.
+    `added` says that provd has written the entry, whose links need not have the host's management `address`.
     """
     entry = cluster.node(hostname)
     if entry is None or address is None or not (added or has_address(entry, address)):
@@ -109,7 +119,7 @@ def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None, *, add
     rest = cluster.without_node(hostname)
     command = f"`pvecm delnode {entry.name}` on another node"
     if not cluster.quorate or cluster.spare_votes({hostname}) < 0:
-        # To lower the expected votes while members are missing would split the cluster.
+        # To lower the expected votes while nodes are missing would split the cluster.
         command = (
             f"bring {', '.join(rest.offline)} back, then run {command}"
             if rest.offline

@@ -32,14 +32,21 @@ async def mark_votes_unfinished(context: Context) -> None:
 
 
 def own_votes(db: Db, host_id: HostId, present: int) -> int:
-    """Return the votes that a node has to get back, if the cluster now lists it with `present`."""
+    """Return the votes that a node should have, if the cluster lists it with `present`.
+
+    That is the number in its configuration backup while restoring them is an unfinished step.
+    """
     pinned = config_backup.pinned(db, host_id)
-    is_owed = present == 1 and NAME in unfinished_steps.steps(db, host_id)
-    return pinned.facts.membership.votes if pinned is not None and is_owed else present
+    is_pending = present == 1 and NAME in unfinished_steps.steps(db, host_id)
+    return pinned.facts.membership.votes if pinned is not None and is_pending else present
 
 
 async def _raise_votes(context: Context, run: Run) -> str:
-    """Each change of corosync.conf ends lowered votes, which would take the quorum."""
+    """Raise the node's votes in corosync.conf from one to its former number. Raises `ProfileFailed`.
+
+    It refuses while the expected votes are lowered: each change of corosync.conf ends that, which would take
+    the quorum.
+    """
     try:
         cluster = await context.services.admin.cluster(context.password)
     except ClusterFailed as exc:
@@ -53,7 +60,10 @@ async def _raise_votes(context: Context, run: Run) -> str:
 
 
 async def _restore(context: Context) -> str:
-    """A repair takes the membership lock only for this step. A join has it already, and keeps it."""
+    """Give the node its former votes back, under the membership lock.
+
+    A repair takes the lock only for this step. A join has it already, and keeps it.
+    """
     context, lock = await context.with_password(), context.services[MembershipLock]
     step = profile_steps.Step(
         title="votes",

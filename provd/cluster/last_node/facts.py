@@ -42,6 +42,8 @@ NEW_ID = "The cluster gets a new ID, because Proxmox VE lets nobody write the ol
 
 @frozen(kw_only=True)
 class LastNode:
+    """The facts for restoring a cluster on one node: its saved /etc/pve, and which other nodes are on."""
+
     files: ClusterFiles
     saved_at: datetime
     """When those files were last known to be current."""
@@ -49,7 +51,7 @@ class LastNode:
     running: Sequence[str]
     """The other nodes that answer."""
     powered: Sequence[str]
-    """Those that a power driver reports as on."""
+    """The other nodes that a power driver reports as on."""
     passed_over: str = ""
     """Why the newest configuration is not used, as a sentence."""
     newer: ClusterFiles | None = None
@@ -59,43 +61,50 @@ class LastNode:
 async def read_last_node(
     old_system: SystemReader, machines: OldMachines, host: Host, wanted: int | None
 ) -> LastNode | None:
-    """With the /etc/pve of the snapshot `wanted`, else the newest of any node. None: none can be read."""
+    """Choose the saved /etc/pve from which the host restores its cluster, and probe the other nodes.
+
+    It is that of the configuration backup `wanted`, else the newest of any node that lists the host. Returns
+    None if none can be read.
+    """
     read, passed_over = old_system.store.read, ""
-    for saved_at, snapshot in read(lambda db: _candidates(db, wanted)):
-        files = await open_cluster_files(old_system, snapshot)
+    for saved_at, backup in read(lambda db: _candidates(db, wanted)):
+        files = await open_cluster_files(old_system, backup)
         if files is None or host.hostname not in map(str.lower, files.nodes):
-            passed_over = passed_over or _why_not(snapshot, files, host)
+            passed_over = passed_over or _why_not(backup, files, host)
             continue
-        known = {one.hostname: one for one in read(hosts.everyone)}
+        known = {other.hostname: other for other in read(hosts.everyone)}
         others = [
             known[name] for name in map(str.lower, files.nodes) if name in known.keys() - {host.hostname}
         ]
-        addresses = {one.hostname: str(one.ip) for one in others if one.ip is not None}
-        addresses |= {one.name.lower(): one.address for one in old_system.connection.remembered()}
+        addresses = {other.hostname: str(other.ip) for other in others if other.ip is not None}
+        addresses |= {node.name.lower(): node.address for node in old_system.connection.remembered()}
         addresses.pop(host.hostname, None)
         return LastNode(
             files=files,
             saved_at=saved_at,
-            revival=Revival(cluster=files.name, snapshot_id=snapshot.id, others=addresses),
+            revival=Revival(cluster=files.name, snapshot_id=backup.id, others=addresses),
             running=await machines.running(addresses),
-            powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
+            powered=[
+                other.hostname for other in others if (await machines.power_of(other))[0] is PowerState.ON
+            ],
             passed_over=passed_over,
-            newer=await _newer_files(old_system, snapshot) if snapshot.id == wanted else None,
+            newer=await _newer_files(old_system, backup) if backup.id == wanted else None,
         )
     return None
 
 
 async def _newer_files(old_system: SystemReader, chosen: ConfigBackup) -> ClusterFiles | None:
-    for _, snapshot in old_system.store.read(lambda db: _candidates(db, None)):
-        if snapshot.id == chosen.id:
+    """Return the newest readable /etc/pve that is newer than the `chosen` backup, or None."""
+    for _, backup in old_system.store.read(lambda db: _candidates(db, None)):
+        if backup.id == chosen.id:
             break
-        if (files := await open_cluster_files(old_system, snapshot)) is not None:
+        if (files := await open_cluster_files(old_system, backup)) is not None:
             return files
     return None
 
 
 def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
-    """Name the guests, disks and storages that only the newer configuration has in their present place."""
+    """Yield the guests, disks and storages that only the newer configuration has in their present place."""
     old_guests = {guest.vmid: guest for guest in chosen.guests}
     for guest in newer.guests:
         label = f"{'CT' if guest.kind == 'lxc' else 'VM'} {guest.vmid}"
@@ -111,16 +120,17 @@ def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
     yield from (f"the storage {name}" for name in sorted(newer.storages.keys() - chosen.storages.keys()))
 
 
-def _why_not(snapshot: ConfigBackup, files: ClusterFiles | None, host: Host) -> str:
+def _why_not(backup: ConfigBackup, files: ClusterFiles | None, host: Host) -> str:
+    """Return why a newer configuration backup is not used: it is unreadable or lacks the host."""
     if files is None:
-        return f"The newer saved settings {snapshot.id} have none that can be read."
+        return f"The newer saved settings {backup.id} have none that can be read."
     return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
 
 
-async def open_cluster_files(old_system: SystemReader, snapshot: ConfigBackup) -> ClusterFiles | None:
-    """None: the snapshot has none that can be read."""
+async def open_cluster_files(old_system: SystemReader, backup: ConfigBackup) -> ClusterFiles | None:
+    """Return the /etc/pve in a configuration backup, or None if it has none that can be read."""
     try:
-        files = cluster_part(await old_system.snapshots.open(snapshot))
+        files = cluster_part(await old_system.snapshots.open(backup))
     except StoreUnavailable:
         raise
     except (StoreError, ProfileFailed):
@@ -129,19 +139,27 @@ async def open_cluster_files(old_system: SystemReader, snapshot: ConfigBackup) -
 
 
 def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, ConfigBackup]]:
-    """The newest comes first. A host's newest snapshot counts from when it was last confirmed."""
-    found = []
+    """Return the regular configuration backups of all hosts with dates: `wanted` first, then the newest.
+
+    Those of a half-restored cluster come last. A host's newest backup counts from when it was last confirmed.
+    """
+    backups = []
     for host in hosts.everyone(db):
-        found += [(at, one) for at, one in config_backup.dated_history(db, host.id) if one.is_regular]
-    found.sort(
+        backups += [
+            (at, backup) for at, backup in config_backup.dated_history(db, host.id) if backup.is_regular
+        ]
+    backups.sort(
         key=lambda pair: (pair[1].id == wanted, not pair[1].facts.half_revived, pair[0], pair[1].id),
         reverse=True,
     )
-    return found
+    return backups
 
 
 def still_running(names: Collection[str]) -> Check:
-    """The operation asks this again before it installs, and before it writes the configuration."""
+    """Return the check that forbids restoring the cluster, because these nodes still answer.
+
+    The operation probes them again before it installs, and before it writes the configuration.
+    """
     return impossible(
         NAME,
         f"These nodes still answer: {listed(sorted(names))}. provd never writes a saved configuration "
@@ -151,9 +169,13 @@ def still_running(names: Collection[str]) -> Check:
 
 
 def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
+    """Return the check that all other nodes are off, so that `name` may restore the cluster alone.
+
+    `has_word` says that the owner has confirmed that.
+    """
     if last.running:
         return still_running(last.running)
-    others = [one for one in last.files.nodes if one.lower() != name]
+    others = [node for node in last.files.nodes if node.lower() != name]
     if not has_word:
         danger = (
             f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
@@ -176,6 +198,10 @@ def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
 
 
 def configuration(last: LastNode, at: datetime) -> Check:
+    """Return the check that says how old the restored cluster configuration is.
+
+    It blocks if a newer one was passed over or has more, and warns if HA, jobs or storages stay disabled.
+    """
     old = duration(max(0, (at - last.saved_at).total_seconds()))
     message = f"The cluster gets its configuration of {old} ago: guests, storages, users, jobs and firewall."
     if CLUSTER_ID in last.files.files:
@@ -197,7 +223,7 @@ def configuration(last: LastNode, at: datetime) -> Check:
 
 
 def held_back(files: ClusterFiles) -> Iterator[str]:
-    """A sentence for each thing that the owner has to switch on again."""
+    """Yield a sentence for each thing that the restore leaves off: HA, replication, Ceph and QDevice."""
     if services := files.held(HA):
         yield (
             f"HA ignores {listed(services, 20)}. With three votes in the cluster, give each its state "
@@ -219,36 +245,42 @@ def saved_recoveries(
     at: datetime,
     record: Servers,
 ) -> list[GuestRecovery]:
-    """No node can look for disks or backups yet."""
+    """Return the recovery option of each guest of a dead node, judged only by the saved configuration.
+
+    No node is left that could search for disks or backups.
+    """
     storages = files.storages
-    own = [one for one in files.guests if one.node.lower() == node.lower()]
+    own = [guest for guest in files.guests if guest.node.lower() == node.lower()]
     servers = known_servers(record, own, storages.values(), node, dead.settings)
     layout = dead.in_cluster(node, storages, servers)
-    outage = Outage(servers, {one.vmid for one in own}, layout)
+    outage = Outage(servers, {guest.vmid for guest in own}, layout)
 
     def place_of(volume: str) -> Place:
+        """Return where a volume of the dead node is, such as on its system disk."""
         return dead.place_of(locate(volume, node, layout), node)
 
     with_backups = [
-        one.storage
-        for one in storages.values()
-        if "backup" in one.content.split(",")
-        and (one.is_shared or place_of(backups_in(one.storage)) is not Place.SYSTEM_DISK)
+        storage.storage
+        for storage in storages.values()
+        if "backup" in storage.content.split(",")
+        and (storage.is_shared or place_of(backups_in(storage.storage)) is not Place.SYSTEM_DISK)
     ]
     unsearched = with_backups or (["the other nodes"] if len(files.nodes) > 1 else [])
 
-    needs_guests = with_backups and all(outage.why_dead(one, node) for one in with_backups)
+    needs_guests = with_backups and all(outage.why_dead(storage, node) for storage in with_backups)
 
     def volume_condition(volume: Volume) -> VolumeCondition:
+        """Return the volume with its place. One on a shared or unknown storage counts as unreachable."""
         storage = storages.get(volume.storage)
         is_unread = volume.storage and (storage is None or storage.is_shared)
         return VolumeCondition(
             volume.key, volume.name, Place.UNREACHABLE if is_unread else place_of(volume.name)
         )
 
-    def fate(guest: StoredGuest) -> GuestRecovery:
-        volumes = [volume_condition(one) for one in guest.disks]
-        remains = GuestCondition(
+    def recovery_for(guest: StoredGuest) -> GuestRecovery:
+        """Return the recovery option of one guest, with a message about its lost volumes and backups."""
+        volumes = [volume_condition(disk) for disk in guest.disks]
+        condition = GuestCondition(
             vmid=guest.vmid,
             kind=guest.kind,
             name=guest.name,
@@ -257,14 +289,14 @@ def saved_recoveries(
             machine=guest.machine,
             identity=guest.config.identity,
         )
-        found = recovery_of(outage.explain(evolve(remains, unsearched=unsearched)), at)
-        if not with_backups and any(one.place in GONE for one in volumes):
+        recovery = recovery_of(outage.explain(evolve(condition, unsearched=unsearched)), at)
+        if not with_backups and any(volume.place in GONE for volume in volumes):
             return evolve(
-                found, message=f"{found.message} The backups of {node} were on its old system disk."
+                recovery, message=f"{recovery.message} The backups of {node} were on its old system disk."
             )
-        if found.fate is not RecoveryOption.UNKNOWN or needs_guests:
-            return found
-        losses = "".join(f"{one}. " for one in volumes if one.place in GONE)
-        return evolve(found, message=f"{losses}provd looks for its disks and backups when {node} is back.")
+        if recovery.fate is not RecoveryOption.UNKNOWN or needs_guests:
+            return recovery
+        losses = "".join(f"{volume}. " for volume in volumes if volume.place in GONE)
+        return evolve(recovery, message=f"{losses}provd looks for its disks and backups when {node} is back.")
 
-    return [fate(guest) for guest in own]
+    return [recovery_for(guest) for guest in own]

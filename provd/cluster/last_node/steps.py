@@ -49,7 +49,7 @@ from provd.system.ssh import Session
 SOURCE = "run/provd-cluster-files"
 REFUSED = "var/lib/pve-cluster/provd-refused"
 HELD_BACK = "held_back"
-"""A leftover that only the owner can resolve."""
+"""The name of an unfinished step that only the owner can resolve."""
 
 WATCH_SECONDS = 2.0
 
@@ -57,19 +57,21 @@ WRITE = files(etc_pve).joinpath("write.sh").read_text()
 
 
 async def require_others_off(context: Context, revival: Revival) -> None:
-    """Raises `CannotInstall`."""
+    """Raise `CannotInstall` if another node of the cluster that is being restored still answers."""
     if running := await context.services[OldMachines].running(revival.others):
         check = still_running(running)
         raise CannotInstall(check.message, advice=["Switch them off. If they work, replace the host again."])
 
 
 def while_old_system_is_off(step: Step) -> Step:
-    """No cluster is left to lock the old system out, so the step ends as soon as that answers.
+    """Wrap a step so that it fails as soon as the host's old system answers, if the host is the last node.
 
-    Only for steps before the files are restored, which can give the new system the old certificate.
+    No cluster is left to lock the old system out. Use it only for steps before the files are restored, which
+    can give the new system the old certificate.
     """
 
     async def do(context: Context) -> str | None:
+        """Run the step. For a last node, abort it with `CannotInstall` if the old system answers."""
         if revival_of(context) is None:
             return await step.do(context)
         is_over, detail, failure = False, None, None
@@ -83,7 +85,7 @@ def while_old_system_is_off(step: Step) -> Step:
             nursery.cancel_scope.cancel(reason="the step is over")
         # With one address for both, the login can meet the old system before the watch does.
         if not is_over or (failure is not None and await old_system_runs(context)):
-            raise _has_returned(context)
+            raise _old_system_error(context)
         if failure is not None:
             raise failure
         return detail
@@ -92,17 +94,20 @@ def while_old_system_is_off(step: Step) -> Step:
 
 
 async def old_system_runs(context: Context) -> bool:
+    """Whether the API of the host's old system answers."""
     return await context.services[OldMachines].api_answers(context.node, manual_install_of(context))
 
 
 async def _until_old_system_runs(context: Context, scope: trio.CancelScope) -> None:
+    """Poll until the host's old system answers, then cancel `scope`."""
     pauses = Pauses(WATCH_SECONDS)
     while not await old_system_runs(context):
         await pauses.wait()
     scope.cancel(reason="the old system answers")
 
 
-def _has_returned(context: Context) -> CannotInstall:
+def _old_system_error(context: Context) -> CannotInstall:
+    """Return the error for a host whose old system runs again."""
     if context.operation.kind is Kind.REBUILD:  # Its guests may now have newer data than their backups.
         return CannotInstall(f"{context.node} has started its old system instead of the new one.")
     advice = ["Switch it off, and replace the host again."]
@@ -114,14 +119,21 @@ def _has_returned(context: Context) -> CannotInstall:
 
 @frozen
 class LastNode:
+    """Takes the place of the join for a host that restores its cluster as the only node."""
+
     revival: Revival
 
     async def acquire_lock(self, context: Context) -> None:
+        """Take the membership lock, and mark the host `joining`."""
         message = f"restoring the cluster {self.revival.cluster}"
         await begin_first_node(context.services[MembershipLock], context, message)
 
     async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
-        """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
+        """Create the cluster on the host from the saved /etc/pve, and wait until it answers provd.
+
+        It first verifies that the other nodes and the old system are off. Raises `ClusterFailed`. The caller
+        sets the deadline.
+        """
         saved, revoked = await self._read(context)
         if held := " ".join(held_back(saved)):
             await context.mark_unfinished(HELD_BACK, held)
@@ -130,14 +142,14 @@ class LastNode:
         if refused := await self._write(context, saved, revoked, links or (ssh.address,)):
             held = f"/etc/pve did not take {listed(refused, 20)}. Copies are in /{REFUSED}. {held}".rstrip()
             await context.mark_unfinished(HELD_BACK, held)
-        member = KnownNode(
+        node = KnownNode(
             name=context.node,
             address=str(ssh.address),
             fingerprint=certificate.parse_fingerprint(await context.run(certificate.COMMAND)),
             seen_at=context.operation.started_at,
         )
-        await context.fleet.change(partial(_recognize, context, member))
-        await self._verify(context, ssh, member)
+        await context.fleet.change(partial(_remember_node, context, node))
+        await self._verify(context, ssh, node)
         await ssh.run(context, partial(_remove_former_provds, context))
         message = f"{context.node} is the only node of {self.revival.cluster}, with its saved configuration"
         await context.report(Event.CLUSTER_CREATED, message)
@@ -147,52 +159,65 @@ class LastNode:
             await context.report(Event.CLUSTER_CREATED, held, Level.WARNING)
 
     async def _read(self, context: Context) -> tuple[ClusterFiles, list[str]]:
-        """Also returns the root key of the old system. The node's own files are those of its own snapshot."""
-        snapshot = context.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
-        saved = await open_cluster_files(context.services[SystemReader], snapshot) if snapshot else None
+        """Return the saved /etc/pve to restore, and the old system's root SSH key, which is to be revoked.
+
+        The node's own files come from its own configuration backup. Raises `JoinFailed`.
+        """
+        backup = context.store.read(lambda db: config_backup.find(db, self.revival.snapshot_id))
+        saved = await open_cluster_files(context.services[SystemReader], backup) if backup else None
         if saved is None:
             cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
             raise JoinFailed(cause, advice=["Replace the host again."])
         old = await context.services[SystemReader].settings(context, context.snapshot)
         if old is None:
             return saved, []
-        own = {path.removeprefix(PVE): one for path, one in old.files.items() if path.startswith(PVE)}
+        own = {path.removeprefix(PVE): entry for path, entry in old.files.items() if path.startswith(PVE)}
         own.pop(f"nodes/{context.node}/lrm_status", None)
         return ClusterFiles({**saved.files, **own}), old.read(ROOT_KEY).split()[1:2]
 
     async def _write(
         self, context: Context, saved: ClusterFiles, revoked: Sequence[str], links: Sequence[IPAddress]
     ) -> list[str]:
-        """Returns the files that /etc/pve did not take."""
+        """Upload the saved files, create the cluster and fill /etc/pve.
+
+        Return the files that it did not take.
+        """
         key, entry = context.services.access.credentials.key, context.membership
         if key is None:
             raise JoinFailed("provd has no SSH key for the cluster.")
         prepared = {
-            f"{SOURCE}/{path}": Entry(one.content, 0o600)
-            for path, one in saved.for_last_node(revoked).items()
+            f"{SOURCE}/{path}": Entry(file.content, 0o600)
+            for path, file in saved.for_last_node(revoked).items()
         }
         try:
             await transfer.upload(context.run, {SOURCE: Entry(mode=0o700, is_directory=True), **prepared})
         except ProfileFailed as exc:
             raise JoinFailed(f"{context.node} did not get the cluster's configuration: {exc}") from exc
         options = ["--nodeid", str(entry.nodeid or 1), "--votes", str(max(1, entry.votes))]
-        options += [word for number, one in enumerate(links) for word in (f"--link{number}", str(one))]
+        options += [word for number, link in enumerate(links) for word in (f"--link{number}", str(link))]
         done = await context.run(shell(WRITE, context.node, key.public_line, self.revival.cluster, *options))
         if done.exit_status != 0:
             raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
         return sorted(map(one_line, re.findall(r"(?m)^refused (.+)", done.stdout)))
 
-    async def _verify(self, context: Context, ssh: HostSsh, member: KnownNode) -> None:
-        """The saved configuration can be older than provd's token."""
+    async def _verify(self, context: Context, ssh: HostSsh, node: KnownNode) -> None:
+        """Wait until the restored cluster answers with quorum. Issue a new API token if provd's fails.
+
+        The saved configuration can be older than provd's token.
+        """
         services, has_issued = context.services, False
 
         async def find_problem() -> str | None:
+            """Return why the restored cluster is not ready, or None.
+
+            Issues a new API token once if needed.
+            """
             nonlocal has_issued
             try:
-                await check_certificate(member.address, services.access.section.api_port, member.fingerprint)
+                await check_certificate(node.address, services.access.section.api_port, node.fingerprint)
             except ClusterFailed:
                 return "pveproxy does not answer with its new certificate"
-            if not has_issued and not await _accepts_token(context, member):
+            if not has_issued and not await _accepts_token(context, node):
                 await ssh.run(context, services.own_token.issue)
                 has_issued = True
             return membership_problem(await services.admin.cluster(None), context.node, ssh.address)
@@ -201,33 +226,43 @@ class LastNode:
 
 
 async def _require_old_system_off(context: Context) -> None:
-    """The old machine has the address of the new one, so only the certificate tells them apart."""
+    """Raise `JoinFailed` if the host's old system runs again.
+
+    The old machine has the address of the new one, so only the certificate tells them apart.
+    """
     machines = context.services[OldMachines].members
     own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
-    is_own = any(one.fingerprint == own for one in machines.connection.remembered())
+    is_own = any(node.fingerprint == own for node in machines.connection.remembered())
     if not is_own and await machines.is_running(NodeMachine(name=context.node)):
         raise JoinFailed(
             f"The old system of {context.node} runs again.", advice=["Switch it off, and retry."]
         )
 
 
-async def _accepts_token(context: Context, member: KnownNode) -> bool:
+async def _accepts_token(context: Context, node: KnownNode) -> bool:
+    """Whether provd has an API token, and the node accepts it."""
     access = context.services.access
     token = access.credentials.token
-    return token is not None and await accepts_token(member, access.section.api_port, token)
+    return token is not None and await accepts_token(node, access.section.api_port, token)
 
 
-def _recognize(context: Context, member: KnownNode, change: Change) -> None:
-    """What earlier operations have left in the old cluster has gone with it."""
-    nodes.remember(change.db, [evolve(member, seen_at=change.at)])
-    nodes.pin_host_keys(change.db, member.name, hosts.host_keys(change.db, context.host_id))
-    context.services.access.identify_by(change.db, member)
+def _remember_node(context: Context, node: KnownNode, change: Change) -> None:
+    """Store the restored node's address, certificate and host keys as those by which provd knows the cluster.
+
+    It also resolves the unfinished steps that earlier operations have left in the old cluster, which is gone.
+    """
+    nodes.remember(change.db, [evolve(node, seen_at=change.at)])
+    nodes.pin_host_keys(change.db, node.name, hosts.host_keys(change.db, context.host_id))
+    context.services.access.identify_by(change.db, node)
     for step in OF_THE_OLD_CLUSTER:
         unfinished_steps.resolve(change.db, context.host_id, step)
 
 
 async def _remove_former_provds(context: Context, session: Session) -> None:
-    """The configuration can be from before a recovery of provd."""
+    """Remove the tokens and SSH keys of earlier provd installations from the restored cluster.
+
+    The configuration can be from before a recovery of provd.
+    """
     own = context.services.access.credentials
     await remove_other_credentials(session, await find_other_credentials(session, own), own)
 
@@ -237,4 +272,4 @@ OF_THE_OLD_CLUSTER = (
     *("restore_votes", "connect_qdevice", "end_maintenance"),
     *(unfinished_steps.RETURN_GUESTS, unfinished_steps.RESUME_REPLICATION),
 )
-"""The names of the steps that need other members."""
+"""The names of the steps that need other nodes."""

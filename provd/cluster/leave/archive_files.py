@@ -1,4 +1,4 @@
-"""Archives the files of a member that its rebuild does not restore."""
+"""Archives the files of a node that its rebuild does not restore."""
 
 import trio
 
@@ -21,6 +21,11 @@ ADVICE = (
 
 
 async def _archive(context: Context) -> str:
+    """Archive the old system's files that a rebuild does not restore, and return a summary.
+
+    An archive that this operation has made already is kept. Raises `ProfileFailed` on failure, so that
+    nothing is erased.
+    """
     archives = context.services[SystemReader].archives
     try:
         archive = archives.taken_by(context.host, context.operation) or await _take(context)
@@ -38,7 +43,11 @@ async def _archive(context: Context) -> str:
 
 
 async def _take(context: Context) -> Archive | None:
-    """The room is what the checks have promised, even if provd's disk has filled up since."""
+    """Copy the node's unrestored files into a new archive, or return None if there are none.
+
+    The size limit is what the checks have promised, even if provd's disk has filled up since. Raises
+    `ProfileFailed` if more is left out than they have announced.
+    """
     old_system, room = context.services[SystemReader], context.safeguards.archive_room
     own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
     if own is None or not own.has_archive:
@@ -60,5 +69,5 @@ ARCHIVE = Step(
     name="archive",
     title="Archive its other files",
     do=_archive,
-    when=lambda it: it.options.safeguards.archive_room > 0,
+    when=lambda situation: situation.options.safeguards.archive_room > 0,
 )

@@ -1,13 +1,13 @@
-"""How a cluster member leaves its cluster, before a rebuild or for good.
+"""How a node leaves its cluster, before a rebuild or for good.
 
     asked      it works as before: its guests move away, and provd waits until the others can do without it
-    released   the other members have quorum without its vote: it may go offline at any time
+    released   the other nodes have quorum without its vote: it may go offline at any time
     left       it was removed from the cluster, and its files there were saved and removed
 
 With provd's own SSH key, the old system's cluster services are disabled, the node is removed, and the machine
-restarts or powers off. Without the key, the operator does that, and the node is removed when the cluster sees
-it offline. All commands for the cluster run on another member. Each step does nothing if it was done already,
-or if the host is no cluster member.
+reboots or powers off. Without the key, the operator does that, and the node is removed when the cluster sees
+it offline. All commands for the cluster run on another node. Each step does nothing if it was done already,
+or if the host is not in the cluster.
 """
 
 from collections.abc import AsyncIterator
@@ -43,15 +43,20 @@ ENABLE_SERVICES = (
 
 
 class ClusterLeave:
+    """Drains a node and removes it from the cluster, or undoes that after a failure."""
+
     def __init__(self, membership_lock: MembershipLock, admin: ClusterAdmin) -> None:
         self._membership_lock = membership_lock
         self._admin = admin
 
-    # --- while the member still works ---
+    # --- while the node still works ---
 
     async def drain(self, context: OperationContext) -> None:
-        """Use HA maintenance to move the services away."""
-        node, left, given_up = context.node, "", context.safeguards.given_up
+        """Put the node into HA maintenance, and wait until HA has migrated its started services away.
+
+        In a cluster without HA services, it only logs the maintenance. Raises `DeadlinePassed` after an hour.
+        """
+        node, reported, given_up = context.node, "", context.safeguards.given_up
         # Any command would wake the HA master, which then keeps its watchdog for 15 minutes.
         if not await self._admin.uses_ha(context.password, avoid=node):
             await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
@@ -64,15 +69,19 @@ class ClusterLeave:
         with trio.move_on_after(DRAIN_SECONDS):
             pauses = Pauses(POLL_SECONDS)
             while True:
-                found = await self._admin.services_on(node, context.password)
-                moving = ", ".join(str(one) for one in found if not one.stays and one.vmid not in given_up)
+                services = await self._admin.services_on(node, context.password)
+                moving = ", ".join(
+                    str(service) for service in services if not service.stays and service.vmid not in given_up
+                )
                 if not moving:
                     break
-                if moving != left:
-                    left = moving
-                    await context.report(Event.MAINTENANCE_PROGRESS, f"still on {node}: {left}")
+                if moving != reported:
+                    reported = moving
+                    await context.report(Event.MAINTENANCE_PROGRESS, f"still on {node}: {reported}")
                 await pauses.wait()
-            stay = ", ".join(f"{one}, given up" if one.vmid in given_up else str(one) for one in found)
+            stay = ", ".join(
+                f"{service}, given up" if service.vmid in given_up else str(service) for service in services
+            )
             await context.report(
                 Event.MAINTENANCE_DRAINED,
                 f"HA migrates only started services. These stay on {node}: {stay}"
@@ -80,12 +89,12 @@ class ClusterLeave:
                 else f"HA migrated all services away from {node}",
             )
             return
-        raise DeadlinePassed(f"HA did not migrate {left} away from {node} within an hour")
+        raise DeadlinePassed(f"HA did not migrate {reported} away from {node} within an hour")
 
     # --- out of the cluster ---
 
     async def leave_and_restart(self, context: OperationContext) -> bool:
-        """Remove a running member and restart it. False: it was not restarted."""
+        """Remove a running node from the cluster, and reboot it into PXE. Return whether it was rebooted."""
         restarted = await self._leave_running(context, leave_commands.pxe_reboot_command(context.host.mac))
         if restarted:
             await context.report(
@@ -94,7 +103,10 @@ class ClusterLeave:
         return restarted
 
     async def leave_when_offline(self, context: OperationContext) -> None:
-        """Remove a member whose old system does not run any more, once the cluster sees it offline."""
+        """Remove a node whose old system has stopped, once the cluster sees it offline.
+
+        If it is to keep its entry, only record that it has left.
+        """
         departure = context.departure
         if departure is None or departure.stage is Stage.LEFT:
             return
@@ -106,10 +118,13 @@ class ClusterLeave:
             )
         else:
             await remove_node(context, self._admin)
-        await self._left(context)
+        await self._mark_left(context)
 
     async def leave_for_good(self, context: OperationContext) -> None:
-        """Remove a member and power it off; without an SSH key, wait until the operator has done that."""
+        """Remove a node from the cluster and power it off.
+
+        Without an SSH key, wait until the operator has.
+        """
         if await self._leave_running(context, leave_commands.power_off_command()):
             await context.report(Event.HOST_POWERED_OFF, f"{context.node} was powered off")
         if context.must_leave:
@@ -117,6 +132,7 @@ class ClusterLeave:
             await self.leave_when_offline(context)
 
     async def remove_from_ha_rules(self, context: OperationContext) -> None:
+        """Remove the node from all HA rules, and log each change. A failure is only a warning."""
         try:
             for change in await self._admin.forget_in_ha_rules(context.node, context.password):
                 await context.report(Event.CLUSTER_HA_RULES, change)
@@ -126,7 +142,11 @@ class ClusterLeave:
             )
 
     async def _leave_running(self, context: OperationContext, last_command: str) -> bool:
-        """Remove a member while its old system runs, then run `last_command` there. False: it did not run."""
+        """Remove a node from the cluster while its old system runs, then run `last_command` there.
+
+        Returns whether that has run. The node is not removed if provd has no SSH key, or if it keeps its
+        entry.
+        """
         departure = context.departure
         if departure is None or departure.stage is Stage.LEFT:
             return False
@@ -135,7 +155,7 @@ class ClusterLeave:
             await self._membership_lock.release(context.operation)
             return False
         await self._membership_lock.acquire(context.operation)
-        await self._ignore_given_up(context)
+        await self._ignore_discarded(context)
         removed = finished = False
         try:
             async with self._old_system(context.node) as session:
@@ -160,23 +180,30 @@ class ClusterLeave:
                     Event.CLUSTER_REMOVAL_WAITS,
                     f"{context.node} cannot be removed from the cluster while it runs: {exc}",
                 )
-        await (self._left(context) if removed else self._membership_lock.release(context.operation))
+        await (self._mark_left(context) if removed else self._membership_lock.release(context.operation))
         return finished
 
-    async def _ignore_given_up(self, context: OperationContext) -> None:
-        """In maintenance, HA tries to migrate a service for ever, and does not stop on its node meanwhile."""
+    async def _ignore_discarded(self, context: OperationContext) -> None:
+        """Make HA ignore the services of the node's discarded guests.
+
+        In maintenance, HA tries to migrate a service for ever, and does not stop on its node meanwhile.
+        """
         departure, given_up = context.departure, context.safeguards.given_up
         if not given_up or departure is None or not departure.drain:
             return
         with suppress(ClusterFailed):  # The operator may have overridden that HA cannot be read.
-            for one in await self._admin.services_on(context.node, context.password):
-                if one.vmid in given_up and not one.stays:
-                    await self._admin.run(leave_commands.ignore_command(one.sid), avoid=context.node)
-                    undo = f"ha-manager set {one.sid} --state started"
-                    message = f"HA now ignores {one.sid}, which is given up. To undo that, run `{undo}`"
+            for service in await self._admin.services_on(context.node, context.password):
+                if service.vmid in given_up and not service.stays:
+                    await self._admin.run(leave_commands.ignore_command(service.sid), avoid=context.node)
+                    undo = f"ha-manager set {service.sid} --state started"
+                    message = f"HA now ignores {service.sid}, which is given up. To undo that, run `{undo}`"
                     await context.report(Event.MAINTENANCE_PROGRESS, message, Level.WARNING)
 
     async def _until_offline(self, context: OperationContext) -> None:
+        """Ask the operator to power the node off, and wait until the cluster sees it offline.
+
+        Raises `DeadlinePassed` after `POWER_OFF_SECONDS`.
+        """
         asked = False
         with trio.move_on_after(POWER_OFF_SECONDS):
             pauses = Pauses(POLL_SECONDS)
@@ -195,8 +222,11 @@ class ClusterLeave:
                 await pauses.wait()
         raise DeadlinePassed(f"{context.node} was not powered off within {POWER_OFF_SECONDS / 60:.0f} min")
 
-    async def _left(self, context: OperationContext) -> None:
+    async def _mark_left(self, context: OperationContext) -> None:
+        """Record that the node has left the cluster, and release the membership lock."""
+
         def write(change: Change) -> None:
+            """Set the departure's stage to `LEFT`, release the lock, and log it unless the entry is kept."""
             departure = departures.of(change.db, context.operation.id)
             departures.set_stage(change.db, context.operation.id, Stage.LEFT)
             departures.release_lock(change.db, context.operation.id)
@@ -208,14 +238,17 @@ class ClusterLeave:
     # --- after a failure ---
 
     async def is_listed(self, context: OperationContext) -> bool:
-        """Whether the host is still a member with its old system. Raises `ClusterFailed`."""
+        """Whether the cluster still lists the host as a node with its old system. Raises `ClusterFailed`."""
         departure, node = context.departure, context.node
         if departure is None or departure.stage is not Stage.RELEASED:
             return not context.has_left
         return (await self._admin.cluster(context.password, avoid=node)).node(node) is not None
 
     async def undo(self, context: OperationContext) -> None:
-        """Start the cluster services of a member that has not left yet."""
+        """Enable and start the cluster services of a node that was released but has not left yet.
+
+        If that fails, log what the operator has to do.
+        """
         departure, node = context.departure, context.node
         if departure is None or departure.stage is not Stage.RELEASED or self._admin.key is None:
             return
@@ -242,7 +275,7 @@ class ClusterLeave:
 
     @asynccontextmanager
     async def _old_system(self, node: str) -> AsyncIterator[Session]:
-        """Raises `SshFailed`, also when it does not answer in time."""
+        """Open an SSH session on the node's old system. Raises `SshFailed`, also after `CONNECT_SECONDS`."""
         async with AsyncExitStack() as stack:
             try:
                 with trio.fail_after(CONNECT_SECONDS):
@@ -253,7 +286,10 @@ class ClusterLeave:
 
 
 async def _disable_services(session: Session) -> None:
-    """Raises `SshFailed` if that is impossible: a removed node would come back at its next start."""
+    """Disable the node's cluster services, because a removed node would come back at its next boot.
+
+    Raises `SshFailed` if that is impossible.
+    """
     done = await session.run(leave_commands.disarm_command())
     if done.exit_status != 0:
         raise SshFailed(f"its cluster services could not be disabled: {one_line(done.stderr)}")

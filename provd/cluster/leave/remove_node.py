@@ -1,8 +1,8 @@
-"""Remove a node from its cluster (`pvecm delnode`), and what it left there.
+"""Removes a node from its cluster (`pvecm delnode`), and what it left there.
 
-Other members may restart, another change may hold the configuration lock, and a node counts as online for
-some seconds after it has stopped. So each round looks at the cluster and takes one step, until no member
-lists the node.
+Other nodes may reboot, another change may hold the configuration lock, and a node counts as online for some
+seconds after it has stopped. So each round reads the cluster and takes one step, until the node is not
+listed.
 """
 
 import trio
@@ -34,10 +34,10 @@ class ManualStepNeeded(ClusterFailed):
 async def remove_node(
     context: OperationContext, admin: ClusterAdmin, old_system: Session | None = None
 ) -> None:
-    """Return when no member lists the node. The caller holds the membership lock.
+    """Remove the operation's node from the cluster and clean up its files, retrying for `OFFLINE_SECONDS`.
 
-    `old_system` is a session on the node itself, to stop its corosync. Without one, the node must be
-    switched off. Raises `ClusterFailed`.
+    The caller holds the membership lock. `old_system` is a session on the node itself, to stop its corosync.
+    Without one, the node must be switched off. Raises `ClusterFailed`.
     """
     reported: set[tuple[Event, str]] = set()
     failure = ""
@@ -66,7 +66,8 @@ async def remove_node(
 async def _next_step(
     context: OperationContext, admin: ClusterAdmin, old_system: Session | None
 ) -> tuple[Event, str] | None:
-    """Take one step and return what it was; None when the node is removed and cleaned up.
+    """Take the next step of the removal and return its log entry, or None when the node is gone and cleaned
+    up.
 
     Corosync stops before `pvecm delnode`, in a cluster of any size: delnode would kill it without a leave
     message, and a cluster of two would lose its quorum in the middle of the change.
@@ -79,7 +80,7 @@ async def _next_step(
         return None
     if entry.online:
         if old_system is not None:
-            # A member can fail in the seconds since the last look.
+            # A node can fail in the seconds since the last check.
             if not quorum_without(cluster, node, can_lower_expected=True).allows_change:
                 missing = ", ".join(cluster.without_node(node).offline) or "its other votes"
                 raise ClusterFailed(f"without {node} the cluster would have no quorum: bring {missing} back")
@@ -97,7 +98,10 @@ async def _next_step(
 
 
 async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, cluster: Cluster) -> int:
-    """Restore quorum where only this node's vote is missing."""
+    """Restore quorum with `pvecm expected`, and return the new number of expected votes.
+
+    Raises `ClusterFailed` if more than this node's vote is missing.
+    """
     node = context.node
     rest = cluster.without_node(node)
     missing = [other.name for other in rest.nodes if not other.online]
@@ -124,11 +128,15 @@ async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, 
 
 
 async def _clean_up(context: OperationContext, admin: ClusterAdmin) -> None:
+    """Remove what the node has left in /etc/pve, and log it. Does nothing without an SSH key.
+
+    Its own settings stay if a new system is to get them, and its directory stays if it has guests.
+    """
     if admin.key is None:
         return
     # The cluster's firewall applies within seconds of the join, and the node's own rules may let provd in.
-    snapshot = context.snapshot if context.operation.kind in BUILDS else None
-    keep = snapshot is not None and snapshot.facts.restore is not Restore.CLEAN
+    backup = context.snapshot if context.operation.kind in BUILDS else None
+    keep = backup is not None and backup.facts.restore is not Restore.CLEAN
     cleaned = await admin.clean_up(context.node, str(context.operation.id), keep_settings=keep)
     kept = ", except its own settings" if keep else ""
     if cleaned.copy:

@@ -1,4 +1,4 @@
-"""Takes the snapshot of a member before it leaves."""
+"""Takes the configuration backup of a node before it leaves."""
 
 import trio
 from attrs import evolve
@@ -26,13 +26,16 @@ CLEAN_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, choose 
 
 
 def begin_config_backup(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-    """Save what the cluster says about a member. The step adds what the member itself says."""
-    member, db = options.member, change.db
-    assert member is not None
+    """Create a configuration backup with the node's ID, votes and links. The step adds its files later.
+
+    It becomes the pinned backup. If there is one already, that gets the new entry instead.
+    """
+    node, db = options.member, change.db
+    assert node is not None
     entry = Membership(
-        nodeid=member.nodeid,
-        votes=own_votes(db, host.id, member.votes),
-        links=dict(member.links),
+        nodeid=node.nodeid,
+        votes=own_votes(db, host.id, node.votes),
+        links=dict(node.links),
         keep_entry=options.keep_entry,
     )
     new = config_backup.add(
@@ -45,12 +48,17 @@ def begin_config_backup(change: Change, host: Host, operation: Operation, option
 
 
 def choose_restore(change: Change, host: Host, restore: Restore) -> None:
-    """The choice stays with the snapshot, so that a retry or a repair knows it."""
+    """Store in the pinned configuration backup what to restore, so that a retry or a repair knows it."""
     if (pinned := config_backup.pinned(change.db, host.id)) is not None:
         config_backup.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore, revival=None))
 
 
 async def _take(context: Context) -> str:
+    """Save the node's configuration files, and pin the backup that its new system gets. Return a summary.
+
+    A half-restored system keeps its earlier pinned backup. If the node has Ceph, the steps for that are
+    added.
+    """
     old_system = context.services[SystemReader]
     own = context.store.read(lambda db: config_backup.taken_by(db, context.operation.id))
     assert own is not None, "it is begun when the operation starts"
@@ -59,14 +67,15 @@ async def _take(context: Context) -> str:
         return "without its files"
     pinned = context.snapshot or own
     source = pinned if await _is_usable(context, pinned) else own
-    # Ceph services that were added since the pinned snapshot must come back, too.
+    # Ceph services that were added since the pinned backup must come back, too.
     ceph = pinned.facts.ceph | settings.ceph
     saved = f"saved {len(settings.files)} files with settings of the old system"
 
     def write(change: Change) -> None:
+        """Store the files and Ceph services of the backup, pin the one to restore, and log it."""
         config_backup.set_tree(change.db, own.id, tree)
-        for one in (own, source):
-            config_backup.set_facts(change.db, one.id, evolve(one.facts, ceph=ceph))
+        for backup in (own, source):
+            config_backup.set_facts(change.db, backup.id, evolve(backup.facts, ceph=ceph))
         config_backup.pin(change.db, context.host_id, source.id)
         change.note(context.activity(Event.SETTINGS_SAVED, saved))
 
@@ -81,15 +90,20 @@ async def _take(context: Context) -> str:
     return older
 
 
-async def _is_usable(context: Context, snapshot: ConfigBackup) -> bool:
+async def _is_usable(context: Context, backup: ConfigBackup) -> bool:
+    """Whether the configuration backup has files that can be read."""
     try:
-        return await context.services[SystemReader].settings(context, snapshot) is not None
+        return await context.services[SystemReader].settings(context, backup) is not None
     except Incomplete:
         return False
 
 
 async def _read(context: Context) -> Settings | None:
-    """Raises `ProfileFailed`, unless the operator knew that the settings may be lost."""
+    """Read the configuration files of the node's old system.
+
+    A failure raises `ProfileFailed`. If the operator knew that they may be lost, it logs a warning and
+    returns None instead.
+    """
     password = (await context.with_password()).password
     try:
         with trio.fail_after(READ_SECONDS):
@@ -104,7 +118,10 @@ async def _read(context: Context) -> Settings | None:
 
 
 async def _unpin(context: Context) -> None:
-    """A host that fails while it is still a whole member needs a new snapshot next time."""
+    """Unpin this operation's configuration backup if the host is still an intact node of the cluster.
+
+    Such a host needs a new backup next time.
+    """
     pinned = context.snapshot
     if pinned is None or pinned.operation_id != context.operation.id:
         return
@@ -122,6 +139,6 @@ SNAPSHOT = Step(
     name="snapshot",
     title="Save its settings",
     do=_take,
-    when=lambda it: it.is_member,
+    when=lambda situation: situation.is_member,
     undo=Undo(_unpin, 5, is_harmless=True),
 )

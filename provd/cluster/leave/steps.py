@@ -1,4 +1,4 @@
-"""Takes a member out of its cluster: for a rebuild, or for good."""
+"""The steps that take a node out of its cluster: for a rebuild, or for good."""
 
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
@@ -23,12 +23,17 @@ async def release(
     begin: Callable[[Change], None] = lambda change: None,
     also: Callable[[Context], Awaitable[None]] | None = None,
 ) -> None:
-    """Pass the gate. `begin` runs in the transaction that takes the membership lock."""
+    """Wait until the node is ok to stop, then take the membership lock and record that it may leave.
+
+    `begin` runs in the transaction that takes the lock. `also` is an additional check for the gate. Does
+    nothing if the host is no node, or is released already.
+    """
     context, departure = await context.with_password(), context.departure
     if departure is None or departure.stage is not Stage.ASKED:
         return
 
     def released(change: Change) -> None:
+        """Record and log that the node may leave, and run `begin` in the same transaction."""
         departures.set_stage(change.db, context.operation.id, Stage.RELEASED)
         message = f"the other nodes have quorum without {context.node}: it can leave"
         change.note(context.activity(Event.CLUSTER_RELEASED, message))
@@ -38,6 +43,7 @@ async def release(
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences that tell the owner whether the node is still in the cluster after a cancellation."""
     departure, node = context.departure, context.node
     if departure is None or departure.stage is Stage.ASKED or context.host.state is State.JOINING:
         return
@@ -54,14 +60,21 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _can_outdate_backups(context: Context) -> bool:
-    """As long as the cluster lists the old system, that has quorum to start the guests that sit out."""
+    """Whether the old system could still start a guest that has a final backup.
+
+    It has quorum for that as long as the cluster lists it.
+    """
     plan = context.safeguards.sit_out
-    if plan is None or not any(one.erased for one in plan.guests or ()):
+    if plan is None or not any(guest.erased for guest in plan.guests or ()):
         return False
     return await context.services[ClusterLeave].is_listed(context)
 
 
 async def _leave(context: Context) -> str:
+    """Remove the running node from the cluster and reboot it into PXE, or postpone that until it is offline.
+
+    Raises `CannotInstall` if a guest has run since its final backup, or could still be started.
+    """
     if await _can_outdate_backups(context):
         await look_again(context, opens_backups=False)
     if context.must_leave and context.host.state is State.PXE_READY:
@@ -76,22 +89,30 @@ async def _leave(context: Context) -> str:
 
 
 async def _leave_offline(context: Context) -> None:
+    """Remove the offline node from the cluster unless it has left, and add a step for discarded guests."""
     if context.must_leave:
         await context.services[ClusterLeave].leave_when_offline(await context.with_password())
     await list_discarded_guests(context)
 
 
 async def _leave_for_good(context: Context) -> None:
+    """Remove the node from the cluster, power it off, and warn about what still refers to it.
+
+    Before a disk is erased, also verify that no guest has arrived on it.
+    """
     context = await context.with_password()
     await context.services[ClusterLeave].leave_for_good(context)
-    if advice := await _what_counts_on_it(context):
+    if advice := await _cleanup_advice(context):
         await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
     if context.departure is not None and stop_request_of(context).erases:
         await require_no_arrivals(context.services.admin, context)
 
 
-async def _what_counts_on_it(context: Context) -> list[str]:
-    """Proxmox VE cannot remove a QDevice or a replica while a member is offline."""
+async def _cleanup_advice(context: Context) -> list[str]:
+    """Return advice for each replication job and QDevice that still depends on the removed node.
+
+    Proxmox VE cannot remove a QDevice or a replica while a node is offline.
+    """
     admin, node = context.services.admin, context.node
     try:
         cluster = await admin.cluster(context.password, avoid=node)
@@ -109,10 +130,12 @@ async def _what_counts_on_it(context: Context) -> list[str]:
 
 
 async def _leave_ha_rules(context: Context) -> None:
+    """Remove the node from the cluster's HA rules."""
     await context.services[ClusterLeave].remove_from_ha_rules(await context.with_password())
 
 
 def _if_skipped(context: Context) -> str:
+    """Return what the owner has to check if the undo of the release is skipped, or "" if there is nothing."""
     if context.departure is None or context.departure.stage is not Stage.RELEASED:
         return ""
     return f"If the cluster still lists the old system of {context.node}, check whether {ENABLE_SERVICES}."
@@ -123,7 +146,7 @@ RELEASE = Step(
     title="Wait until the cluster can do without it",
     do=release,
     is_irreversible=True,
-    when=lambda it: it.is_member,
+    when=lambda situation: situation.is_member,
     undo=Undo(lambda context: context.services[ClusterLeave].undo(context), 30, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
 )
@@ -136,5 +159,5 @@ LEAVE_HA_RULES = Step(
     name="leave_ha_rules",
     title="Remove from HA rules",
     do=_leave_ha_rules,
-    when=lambda it: it.is_member or RELEASE.name in it.done,
+    when=lambda situation: situation.is_member or RELEASE.name in situation.done,
 )

@@ -1,8 +1,8 @@
-"""Connects a member to the QDevice of its cluster.
+"""Connects a node to the QDevice of its cluster.
 
-The QDevice stays in corosync.conf while a member is away, so the others keep its vote. All members have the
-same client certificate (pve-cluster 9.1, `pvecm qdevice setup`), so a new system gets a copy, and nobody has
-to log in to the QDevice's server.
+The QDevice stays in corosync.conf while a node is away, so the others keep its vote. All nodes have the same
+client certificate (pve-cluster 9.1, `pvecm qdevice setup`), so a new system gets a copy, and nobody has to
+log in to the QDevice's server.
 """
 
 from collections.abc import Awaitable, Callable
@@ -15,7 +15,7 @@ from provd.proxmox.read.roles import FUNCTIONS
 from provd.proxmox.ssh.shell import shell
 
 VOTE_SECONDS = 90.0
-"""corosync-qdevice tries to connect again after up to 30 s."""
+"""How long to wait for the vote. corosync-qdevice tries to connect again after up to 30 s."""
 POLL_SECONDS = 1.0
 
 _STATE = """\
@@ -57,19 +57,20 @@ NO_QDEVICE = "none"
 
 
 def export_command() -> str:
-    """On a member: print its certificates for the QDevice, with their private key."""
+    """Return the shell command that prints a node's QDevice certificates and key, as a base64 tarball."""
     return shell(_EXPORT)
 
 
 async def is_configured(run: Run) -> bool:
-    """Raises `ProfileFailed`."""
+    """Whether the host's corosync.conf has a QDevice. Raises `ProfileFailed`."""
     return await _state(run) != NO_QDEVICE
 
 
 async def connect(run: Run, export: Callable[[], Awaitable[str]]) -> str:
-    """Return when the host gets the vote. Raises `ProfileFailed`.
+    """Give the host the QDevice's certificates, start corosync-qdevice, and wait until it gets the vote.
 
-    `export` returns the output of `export_command` on another member.
+    `export` returns the output of `export_command` on another node. Returns a summary, also if the cluster
+    has no QDevice. Raises `ProfileFailed`.
     """
     state = await _state(run)
     if state == NO_QDEVICE:
@@ -87,4 +88,9 @@ async def connect(run: Run, export: Callable[[], Awaitable[str]]) -> str:
 
 
 async def _state(run: Run) -> str:
+    """Return the host's QDevice state: `none`, `votes`, `silent` or `new`.
+
+    `none`: the cluster has no QDevice. `silent`: the host has the certificates, but no vote. `new`: it has
+    neither.
+    """
     return await run_script(run, FUNCTIONS + _STATE)

@@ -1,4 +1,4 @@
-"""Connects a member to the QDevice again."""
+"""The step that connects a node to the QDevice again."""
 
 from contextlib import suppress
 from functools import partial
@@ -12,8 +12,8 @@ from provd.operations.step import Step
 
 
 async def plan_connection(context: Context) -> None:
-    """For a new member: add `CONNECT_QDEVICE` to the operation, unless its cluster has no QDevice."""
-    with suppress(ProfileFailed):  # The step reports that it cannot look.
+    """Add the unfinished step `CONNECT_QDEVICE` for a new node, unless its cluster has no QDevice."""
+    with suppress(ProfileFailed):  # The step reports that it cannot check this.
         if not await connect.is_configured(context.run):
             return
     await context.include(CONNECT_QDEVICE.name)
@@ -23,6 +23,7 @@ async def plan_connection(context: Context) -> None:
 
 
 async def _export(context: Context) -> str:
+    """Return the QDevice certificates of another node. Raises `ProfileFailed`."""
     try:
         return (await context.services.admin.run(connect.export_command(), avoid=context.node)).stdout
     except ClusterFailed as exc:
@@ -30,6 +31,7 @@ async def _export(context: Context) -> str:
 
 
 async def _connect(context: Context) -> str:
+    """Connect the node to the cluster's QDevice, with the certificates of another node."""
     step = profile_steps.Step(
         title="QDevice",
         take=partial(connect.connect, export=partial(_export, context)),
@@ -43,5 +45,7 @@ CONNECT_QDEVICE = Step(
     name="connect_qdevice",
     title="Connect to the QDevice",
     do=_connect,
-    when=lambda it: it.joins and (it.options.qdevice or "connect_qdevice" in it.owed),
+    when=lambda situation: (
+        situation.joins and (situation.options.qdevice or "connect_qdevice" in situation.owed)
+    ),
 )

@@ -14,7 +14,7 @@ from provd.proxmox.ssh.shell import shell
 SYNC_SECONDS = 24 * 3600.0
 """Time limit for one job. After a rebuild it may have to copy whole disks, with a rate limit."""
 ATTEMPTS = 4
-"""A member that has just joined may need a moment for its storages."""
+"""How often a job is tried. A node that has just joined may need a moment for its storages."""
 RETRY_SECONDS = 10.0
 
 _SWITCH = """\
@@ -24,21 +24,22 @@ for job; do pvesr "$verb" "$job" || exit; done
 """
 
 _BUSY = "can't lock file"
-"""The scheduler runs a job, or the guest migrates."""
+"""The error while the scheduler runs a job, or the guest migrates."""
 
 
 async def set_enabled(admin: ClusterAdmin, jobs: Sequence[str], *, enabled: bool, avoid: str) -> None:
-    """Raises `ClusterFailed`."""
+    """Enable or disable these replication jobs, through a node other than `avoid`. Raises `ClusterFailed`."""
     if jobs:
         await admin.run(switch_command(jobs, enabled=enabled), avoid=avoid)
 
 
 def switch_command(jobs: Sequence[str], *, enabled: bool) -> str:
+    """Return the shell command that enables or disables these replication jobs with `pvesr`."""
     return shell(_SWITCH, "enable" if enabled else "disable", *jobs)
 
 
 async def synchronize(admin: ClusterAdmin, job: ReplicationJob) -> None:
-    """Run the job on its source, and return when its replica is complete. Raises `ClusterFailed`."""
+    """Run the job on its source node, with retries, until its replica is complete. Raises `ClusterFailed`."""
     failures = 0
     with trio.move_on_after(SYNC_SECONDS):
         while problem := await _run(admin, job):
@@ -51,7 +52,7 @@ async def synchronize(admin: ClusterAdmin, job: ReplicationJob) -> None:
 
 
 async def _run(admin: ClusterAdmin, job: ReplicationJob) -> str:
-    """Returns why it failed."""
+    """Run the replication job once on its source node. Return why it failed, or "" on success."""
     try:
         async with admin.open_node(job.source) as session:
             done = await session.run(shell('LC_ALL=C pvesr run --id "$1"', job.id))

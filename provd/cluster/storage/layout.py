@@ -17,9 +17,11 @@ from provd.proxmox.read.services import FILE_SERVER, server_of
 
 @frozen
 class Mount:
+    """A mounted file system or network share of a node."""
+
     source: str = ""
     type: str = ""
-    """Its file system. Saved settings only have that for the mounts in /etc/fstab."""
+    """Its file system. A configuration backup only has that for the mounts in /etc/fstab."""
     address: str = ""
     """The address of its file server, if that is known."""
     storage: str = ""
@@ -27,12 +29,12 @@ class Mount:
 
     @property
     def server(self) -> str:
-        """The name or address of its file server. Empty: it is no share."""
+        """The name or address of its file server. Empty if it is no network share."""
         return self.address or server_of(self.source)
 
     @property
     def export(self) -> str:
-        """What its file server offers: a path or `smb:SHARE`. Empty: unknown."""
+        """What its file server exports: a path or `smb:SHARE`. Empty if that is unknown."""
         share = FILE_SERVER.fullmatch(self.source)
         return (share["export"] or f"smb:{share['share']}") if share else ""
 
@@ -58,7 +60,7 @@ class NodeLayout:
     """All names of the block devices on the disks of the root file system. None: they were not listed."""
 
     def mount_point_of(self, path: str) -> str:
-        """Return the mount point of the file system that has this path. Empty: unknown."""
+        """Return the mount point of the file system that has this path, or "" if it is unknown."""
         above = map(str, (PurePosixPath(path), *PurePosixPath(path).parents))
         return next((directory for directory in above if directory in self.mounts), "")
 
@@ -74,7 +76,7 @@ class NodeLayout:
         return is_system_device(source, {root, *(self.system_devices or ())}, root.partition("/")[0])
 
     def with_shares(self, node: str, services: Iterable[Service], storages: Iterable[Storage]) -> Self:
-        """Add the shares that this node is configured to mount, whether or not they were mounted."""
+        """Return a copy with the shares that this node is configured to mount, mounted or not."""
         shares = {
             storage.path or f"/mnt/pve/{storage.id}": Mount(storage=storage.id)
             for storage in storages
@@ -89,6 +91,8 @@ class NodeLayout:
 
 @frozen(kw_only=True, eq=False)
 class ClusterLayout:
+    """The storages of a cluster, its infrastructure guests, and the layouts of its nodes."""
+
     storages: Mapping[str, Storage] = MappingProxyType({})
     servers: Servers = Factory(Servers)
     nodes: Mapping[str, NodeLayout] = MappingProxyType({})
@@ -101,14 +105,17 @@ class ClusterLayout:
         return own or NodeLayout().with_shares(node, self.servers.services, self.storages.values())
 
     def identify(self, service: Service) -> tuple[Service, tuple[int, ...]]:
-        """Return the service with its addresses, and the guests that have them."""
+        """Return the service with its addresses resolved, and the IDs of the guests that have them.
+
+        It is cached.
+        """
         if service not in self._identified:
             resolved = self.resolve(service)
             self._identified[service] = resolved, tuple(self.servers.guests_at(resolved))
         return self._identified[service]
 
     def resolve(self, service: Service) -> Service:
-        """Add the IP and MAC addresses that the nodes see now, or else those that were recorded."""
+        """Return the service with the IP and MAC addresses that the nodes see, or else the recorded ones."""
         nodes = self.nodes.values()
         resolved = frozenset(address for node in nodes for address in node.hosts.get(service.host, ()))
         addresses = service.addresses | resolved

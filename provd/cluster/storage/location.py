@@ -50,10 +50,11 @@ class Location:
     """The mount point of its share, if it was reached through one."""
 
     def is_exported_by(self, node: str) -> bool:
+        """Whether this node is the data's file server, or passes its share on."""
         return node.lower() in self.exported_by
 
     def needs(self, node: str) -> bool:
-        """Whether it is out of reach while this node is off."""
+        """Whether the data is out of reach while this node is off."""
         return bool(node) and node.lower() in (self.node, *self.exported_by)
 
 
@@ -120,6 +121,7 @@ def locate_path(path: str, node: str, layout: ClusterLayout, hops: int = 0) -> L
 
 
 def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLayout) -> Location:
+    """Return where a volume is whose storage names no server, such as a directory, ZFS pool or LVM group."""
     own = layout.of(node)
     if storage.is_directory:
         return locate_path(storage.path_of(volume), node, layout)
@@ -139,6 +141,7 @@ def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLay
 
 
 def _of_file_system(point: str, node: str, own: NodeLayout) -> Location:
+    """Return on which disks of the node the local file system at this mount point is."""
     source = own.mounts[point].source
     if point in SYSTEM_MOUNTS or point.startswith("/etc") or source in _IN_MEMORY:
         return Location(node=node, on_system_disk=True)
@@ -179,6 +182,10 @@ def _of_device(path: str, node: str, own: NodeLayout) -> Location:
 
 
 def _on_disks(disks: Collection[str], node: str, own: NodeLayout) -> Location:
+    """Return the location of data on these disks of the node, split into system disk and data disks.
+
+    Without any disks, its place on the node is unknown.
+    """
     if not disks:
         return Location(node=node)
     system = own.holders(RUNNING_SYSTEM)

@@ -20,6 +20,8 @@ class Loss:
 
 
 class Survival(Enum):
+    """Whether data still exists after a `Loss`."""
+
     YES = auto()
     NO = auto()
     UNKNOWN = auto()
