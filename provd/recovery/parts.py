@@ -23,6 +23,8 @@ from provd.store.parts import CoreParts
 
 @frozen(kw_only=True, eq=False)
 class RecoveryParts:
+    """The long-lived objects that the API uses for forecasts, rescues, replacements and moves."""
+
     forecasts: Forecasts
     rescues: Rescues
     replace_starter: ReplaceStarter
@@ -41,6 +43,7 @@ class RecoveryParts:
         monitoring: MonitoringParts,
         admin: AdminParts,
     ) -> "RecoveryParts":
+        """Create the recovery objects from the lower layers, and register the rescue cache as a service."""
         fleet, operations = core.fleet, engine.operations
         rescue_reader = RescueReader(host_os.system_reader, cluster.old_machines)
         engine.services.add(rescue_reader.cache)

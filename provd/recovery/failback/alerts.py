@@ -1,4 +1,4 @@
-"""Rescued guests whose node is back, and old volumes that wait for the owner's choice."""
+"""Alerts about rescued guests whose node is back, and about old volumes that await the owner's choice."""
 
 from collections.abc import Collection, Iterator
 from datetime import timedelta
@@ -15,22 +15,26 @@ _TO_ACT = timedelta(hours=1)
 
 
 def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) -> Iterator[Finding]:
+    """Yield alerts for hosts that are back and have rescued guests to return or old volumes to decide on.
+
+    For a host that is offline or busy, both alerts are reported as `Unseen`.
+    """
     for host in hosts.some(db, host_ids):
         name, guests = host.hostname, failback.of(db, host.id)
         if name not in online or operations.active_on(db, host.id) is not None:
-            yield from (Unseen(name=one, subject=name) for one in ("return", "old_volumes"))
+            yield from (Unseen(name=alert, subject=name) for alert in ("return", "old_volumes"))
             continue
         if guests:
-            owed = [str(one.owed) for one in guests.values() if one.owed != PendingUndo()]
+            pending = [str(guest.owed) for guest in guests.values() if guest.owed != PendingUndo()]
             message = f"{name} is back, and waits for the return of {counted(len(guests), 'rescued guest')}."
             yield Alert(
                 name="return",
-                message=" ".join([message, *owed]),
+                message=" ".join([message, *pending]),
                 action=host_action(host, "Return the guests…", "return", "#return"),
                 host=host,
-                is_urgent=bool(owed),
+                is_urgent=bool(pending),
                 facts=frozenset(map(str, guests)),
-                can_accept=not owed,
+                can_accept=not pending,
                 grace=_TO_ACT,
             )
         if spares := failback.spares(db, host.id):
@@ -39,7 +43,7 @@ def of_rescued(db: Db, host_ids: Collection[HostId], online: Collection[str]) ->
                 message=f"{name} keeps {counted(len(spares), 'old volume')} until you choose.",
                 action=host_action(host, "Choose…", "volumes", "#return"),
                 host=host,
-                facts=frozenset(one.volume.name for one in spares),
+                facts=frozenset(spare.volume.name for spare in spares),
                 can_accept=True,
                 grace=_TO_ACT,
             )

@@ -20,55 +20,67 @@ from provd.store.recovery import failback
 
 
 def planner_for(
-    db: Db, host_id: HostId, look: HomeObservation, admin: ClusterAdmin, protection: Protection
+    db: Db, host_id: HostId, observation: HomeObservation, admin: ClusterAdmin, protection: Protection
 ) -> Planner:
+    """Build the failback planner for a host, which knows the nodes that are busy or in maintenance."""
     name, own = hosts.get(db, host_id).hostname, protection.own_guest.last
-    others = (one for one in operations.active(db) if one.host_id != host_id)
+    others = (operation for operation in operations.active(db) if operation.host_id != host_id)
     closed = {
-        one.hostname: f"{one.hostname} is busy with {one.noun} {one.id}: wait for that" for one in others
+        other.hostname: f"{other.hostname} is busy with {other.noun} {other.id}: wait for that"
+        for other in others
     }
     if name in maintenance.closed_to_guests(db):
         closed[name] = f"{name} is in maintenance: see `provd host unfinished {name}`"
     return Planner(
         admin=admin,
-        look=look,
+        look=observation,
         servers=infrastructure_guests.get(db),
-        kept=frozenset(one.volume.name for one in failback.old_volumes(db, host_id)),
+        kept=frozenset(spare.volume.name for spare in failback.old_volumes(db, host_id)),
         own=own.vmid if own else None,
         closed=closed,
     )
 
 
 def chosen(volumes: Sequence[Spare], words: Collection[str], hostname: str) -> list[Spare]:
-    """Raises `NotFound`."""
+    """Return the old volumes that `words` name. Raises `NotFound` if a word names none."""
     for word in words:
-        if not any(one.is_called(word) for one in volumes):
+        if not any(spare.is_called(word) for spare in volumes):
             raise NotFound(f"{word!r} names no old volume of {hostname}. See `provd host volumes {hostname}`")
-    return [one for one in volumes if any(map(one.is_called, words))]
+    return [spare for spare in volumes if any(map(spare.is_called, words))]
 
 
 def let_stay(change: Change, host_id: HostId, vmid: int, by: str) -> None:
-    """Both choices of the owner raise `Conflict` and `NotFound`."""
+    """Record that a rescued guest stays where it is, and does not return to the host.
+
+    Raises `Conflict` during a rescue or failback of the host, and `NotFound` if the guest awaits no return.
+    """
     name = _idle_host(change.db, host_id)
     if (guest := failback.of(change.db, host_id).get(vmid)) is None:
         raise NotFound(f"guest {vmid} does not wait for a return to {name}")
     failback.release(change.db, host_id, guest)
     lines = "".join(f"; it stays without {key}: {value}" for key, value in guest.left)
-    owed = f". {guest.owed}" if guest.owed != PendingUndo() else ""
-    message = f"{by} lets the rescued guest {vmid} stay as it is{lines}{owed}"
+    pending = f". {guest.owed}" if guest.owed != PendingUndo() else ""
+    message = f"{by} lets the rescued guest {vmid} stay as it is{lines}{pending}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 
 def discard(change: Change, host_id: HostId, words: Collection[str], by: str) -> None:
+    """Stop tracking and protecting the old volumes that `words` name. They are not deleted.
+
+    Raises `Conflict` during a rescue or failback of the host, and `NotFound` for an unknown volume.
+    """
     name = _idle_host(change.db, host_id)
-    for one in chosen(failback.old_volumes(change.db, host_id), words, name):
-        failback.forget_volume(change.db, host_id, one.volume.name)
-        message = f"{by} gave up the old volume {one.volume.name} on {name}. provd has not deleted it"
+    for spare in chosen(failback.old_volumes(change.db, host_id), words, name):
+        failback.forget_volume(change.db, host_id, spare.volume.name)
+        message = f"{by} gave up the old volume {spare.volume.name} on {name}. provd has not deleted it"
         change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
 
 
 def _idle_host(db: Db, host_id: HostId) -> str:
-    """Other operations can wait for such a choice."""
+    """Return the host's name, or raise `Conflict` while a rescue or a failback runs on it.
+
+    Other operations are allowed, because they can be waiting for the owner's choice.
+    """
     host, active = hosts.get(db, host_id), operations.active_on(db, host_id)
     if active is not None and active.kind in (Kind.GUESTS, Kind.HOMECOMING):
         raise Conflict(f"{host.hostname} is busy with {active.noun} {active.id}")

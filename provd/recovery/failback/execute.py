@@ -1,4 +1,4 @@
-"""Brings one rescued guest home, or gives it an old volume. Each part looks first, so it can be repeated."""
+"""Returns one rescued guest, or gives it an old volume. Each part checks first, so it can be repeated."""
 
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
@@ -31,185 +31,201 @@ from provd.store.recovery import failback
 
 @frozen
 class GuestFailback:
-    """Its methods raise `ClusterFailed`, `SshFailed`, `DeadlinePassed` and `Conflict`."""
+    """Carries out the failback of one guest.
+
+    Its methods raise `ClusterFailed`, `SshFailed`, `DeadlinePassed` and `Conflict`.
+    """
 
     context: Context
     vmid: int
 
     @property
-    def _around(self) -> Surroundings:
+    def _surroundings(self) -> Surroundings:
+        """Return the helper that suspends and resumes HA, replication and storage clients for this guest."""
         return Surroundings(self.context, self.vmid)
 
     async def fail_back(self) -> Sequence[str]:
-        """Returns what the guest lacks."""
-        planner, planned_failback = await self._plan()
-        if planned_failback.is_unrestored:
+        """Migrate the guest back to its node and give it its devices back. Return notes on what it lacks."""
+        planner, plan = await self._plan()
+        if plan.is_unrestored:
             await self._settle()
             if self.vmid not in self.context.store.read(lambda db: failback.of(db, self.context.host_id)):
                 return ()
-            planner, planned_failback = await self._plan()
-            if planned_failback.is_unrestored:
+            planner, plan = await self._plan()
+            if plan.is_unrestored:
                 name = self.context.host.hostname
                 raise ClusterFailed(f"no restore of provd has locked it: see `provd host guests {name}`")
-        if planned_failback.stored is not None:
-            await make_way(self.context, planned_failback.guest, planner.look.home, planned_failback.renamed)
-            planned_failback = await self._guarded(
-                planner, planned_failback, partial(self._travel, planner, planned_failback)
-            )
-        await self.context.fleet.change(partial(self._finish, planned_failback))
-        said = (
-            " ".join(["It is back.", *planned_failback.belongings.notes])
-            if planned_failback.stored
-            else planned_failback.message
-        )
-        await self.context.report(Event.GUEST_MOVES, f"guest {self.vmid}: {said}")
-        return planned_failback.belongings.lacks
+        if plan.stored is not None:
+            await make_way(self.context, plan.guest, planner.look.home, plan.renamed)
+            plan = await self._guarded(planner, plan, partial(self._migrate_back, planner, plan))
+        await self.context.fleet.change(partial(self._finish, plan))
+        message = " ".join(["It is back.", *plan.belongings.notes]) if plan.stored else plan.message
+        await self.context.report(Event.GUEST_MOVES, f"guest {self.vmid}: {message}")
+        return plan.belongings.lacks
 
     async def use_old(self, spares: Collection[Spare]) -> None:
+        """Attach these old volumes to the guest in place of its current ones, restarting it if it runs.
+
+        The guest must be on its original node and must not be locked.
+        """
         context, guest = self.context, next(iter(spares)).guest
         is_recorded = self.vmid in context.store.read(lambda db: failback.of(db, context.host_id))
-        planner = await self._look(guest)
+        planner = await self._observe(guest)
         home, stored = planner.look.home, planner.look.stored(guest)
         if stored is None or stored.node != home.node:
             raise ClusterFailed(f"migrate it to {home.node} first" if stored else "it no longer exists")
         if lock := stored.config.settings.get("lock"):
             raise ClusterFailed(f"it is locked ({lock})")
-        if missing := [one.volume.name for one in spares if not home.has(one.volume.name)]:
+        if missing := [spare.volume.name for spare in spares if not home.has(spare.volume.name)]:
             raise ClusterFailed(f"provd has not found {' and '.join(missing)} on {home.node}")
-        lines = swapped([one for one in spares if one.volume.name not in home.in_use], stored)
-        planned_failback = _possible(
+        lines = swapped([spare for spare in spares if spare.volume.name not in home.in_use], stored)
+        plan = _require_possible(
             planner.with_restart(
                 PlannedFailback(guest=guest, stored=stored, belongings=ReturnedDevices(lines))
             )
         )
         if not is_recorded:
             await context.fleet.change(
-                lambda it: failback.put(it.db, context.host_id, evolve(guest, is_swap=True))
+                lambda change: failback.put(change.db, context.host_id, evolve(guest, is_swap=True))
             )
-        await self._guarded(planner, planned_failback, partial(self._refit, planned_failback))
-        await self._look(guest)
+        await self._guarded(planner, plan, partial(self._reconfigure, plan))
+        await self._observe(guest)
         if now := ", ".join(f"{key} is {value.partition(',')[0]}" for key, value in lines):
             await context.report(Event.GUEST_RESTORED, f"guest {self.vmid} has its old data again: {now}")
 
     async def _settle(self) -> None:
+        """Finish or revert the interrupted rescue of this guest.
+
+        The host's unfinished step for that is resolved unless other guests still need it.
+        """
         moves = await unfinished.read(self.context)
-        for move in (one for one in moves if one.guest.vmid == self.vmid):
+        for move in (move for move in moves if move.guest.vmid == self.vmid):
             await unfinished.settle(self.context, move)
-        if all(one.guest.vmid == self.vmid for one in moves):
+        if all(move.guest.vmid == self.vmid for move in moves):
             await self.context.resolve(unfinished.SETTLE_RESCUE.name)
 
-    async def _look(self, guest: RescuedGuest) -> Planner:
+    async def _observe(self, guest: RescuedGuest) -> Planner:
+        """Observe the guest and its original node anew, and return a planner for that state."""
         context, services = self.context, self.context.services
-        look = await observe_and_save(context, guest)
-        if (stored := look.stored(guest)) and stored.node in look.view.online:
-            runs = await guests.is_running(partial(self._around.run, stored.node), stored.kind, self.vmid)
-            look = look.with_status(self.vmid, runs=runs)
+        observation = await observe_and_save(context, guest)
+        if (stored := observation.stored(guest)) and stored.node in observation.view.online:
+            runs = await guests.is_running(
+                partial(self._surroundings.run, stored.node), stored.kind, self.vmid
+            )
+            observation = observation.with_status(self.vmid, runs=runs)
         return context.store.read(
-            lambda db: planner_for(db, context.host_id, look, services.admin, services[Protection])
+            lambda db: planner_for(db, context.host_id, observation, services.admin, services[Protection])
         )
 
     async def _plan(self) -> tuple[Planner, PlannedFailback]:
-        planner = await self._look(self._around.record)
-        [planned_failback] = await planner.planned_failbacks([self._around.record])
-        if planned_failback.placement and not planned_failback.obstacle:
-            planned_failback = evolve(
-                planned_failback, obstacle=await too_old_for(self.context, planned_failback.placement.guest)
-            )
-        return planner, _possible(planned_failback)
+        """Plan this guest's failback from a new observation. Raises `ClusterFailed` if it cannot return."""
+        planner = await self._observe(self._surroundings.record)
+        [plan] = await planner.planned_failbacks([self._surroundings.record])
+        if plan.placement and not plan.obstacle:
+            plan = evolve(plan, obstacle=await too_old_for(self.context, plan.placement.guest))
+        return planner, _require_possible(plan)
 
     async def _guarded(
         self,
         planner: Planner,
-        planned_failback: PlannedFailback,
+        plan: PlannedFailback,
         work: Callable[[], Awaitable[PlannedFailback]],
     ) -> PlannedFailback:
+        """Run `work` with HA, replication and storage clients suspended, and resume them even if it fails.
+
+        If the guest has restarted or moved, this then waits for the storages that it serves.
+        """
         failure: Exception | None = None
         try:
-            await self._around.clear(planner.look, planned_failback)
-            planned_failback = await work()
+            await self._surroundings.clear(planner.look, plan)
+            plan = await work()
         except (ClusterFailed, SshFailed, DeadlinePassed) as exc:
             failure = exc
         if failure is not None:
             with suppress(ClusterFailed, SshFailed):  # The record keeps it, and the first error says more.
-                await self._around.put_back()
+                await self._surroundings.put_back()
             raise failure
-        await self._around.put_back()
-        if planned_failback.restarts or planned_failback.guest.comes_from:
-            await self._around.wait_for_server(self.vmid, planner.look.home.node)
-        return planned_failback
+        await self._surroundings.put_back()
+        if plan.restarts or plan.guest.comes_from:
+            await self._surroundings.wait_for_server(self.vmid, planner.look.home.node)
+        return plan
 
-    async def _travel(self, planner: Planner, planned_failback: PlannedFailback) -> PlannedFailback:
-        stored, node = planned_failback.stored, planner.look.home.node
+    async def _migrate_back(self, planner: Planner, plan: PlannedFailback) -> PlannedFailback:
+        """Migrate the guest to its original node if needed, then restore its storages and devices.
+
+        Return the plan with the guest's new configuration.
+        """
+        stored, node = plan.stored, planner.look.home.node
         assert stored is not None
-        if planned_failback.placement is None:
-            return await self._refit(planned_failback)
-        await self._refit(
-            PlannedFailback(guest=planned_failback.guest, stored=stored, moves=planned_failback.way.hops)
-        )
-        shares = [TemporaryOption(key, "shared", "1", None) for key in sorted(planned_failback.way.shares)]
+        if plan.placement is None:
+            return await self._reconfigure(plan)
+        await self._reconfigure(PlannedFailback(guest=plan.guest, stored=stored, moves=plan.way.hops))
+        shares = [TemporaryOption(key, "shared", "1", None) for key in sorted(plan.way.shares)]
         await temporary_options.record(self.context, self.vmid, shares)
         await GuestMigration(self.context.services.admin).move(
-            self.context, planned_failback.placement, planned_failback.way.mapped, planned_failback.way.shares
+            self.context, plan.placement, plan.way.mapped, plan.way.shares
         )
-        _, planned_failback = await self._plan()
-        if planned_failback.stored is None or planned_failback.stored.node != node:
+        _, plan = await self._plan()
+        if plan.stored is None or plan.stored.node != node:
             raise ClusterFailed(f"it has not arrived on {node}")
-        return await self._refit(planned_failback)
+        return await self._reconfigure(plan)
 
-    async def _refit(self, planned_failback: PlannedFailback) -> PlannedFailback:
-        stored, lines = planned_failback.stored, planned_failback.belongings.lines
-        if stored is None or not (lines or planned_failback.moves):
-            return planned_failback
-        keys = ", ".join([*planned_failback.moves, *dict(lines)])
+    async def _reconfigure(self, plan: PlannedFailback) -> PlannedFailback:
+        """Apply the planned disk moves and configuration lines to the guest, which is shut down for that.
+
+        Return the plan with the configuration that was read back. Without such changes, nothing happens.
+        """
+        stored, lines = plan.stored, plan.belongings.lines
+        if stored is None or not (lines or plan.moves):
+            return plan
+        keys = ", ".join([*plan.moves, *dict(lines)])
         await self.context.report(Event.GUEST_MOVES, f"changing {keys} of guest {self.vmid}")
         command = commands.refit_command(
-            stored, lines, planned_failback.belongings.returned, planned_failback.moves, SHUTDOWN_SECONDS
+            stored, lines, plan.belongings.returned, plan.moves, SHUTDOWN_SECONDS
         )
-        done = await self._around.run(stored.node, command)
+        done = await self._surroundings.run(stored.node, command)
         if done.exit_status == STILL_RUNS:
             raise ClusterFailed(f"it did not shut down within {duration(SHUTDOWN_SECONDS)}. {STOP_IT}")
         if done.exit_status != 0:
             raise ClusterFailed(f"it is on {stored.node}, but {errors_in(done.stdout + done.stderr)}")
-        after = await self._around.stored(self.vmid)
+        after = await self._surroundings.stored(self.vmid)
         has = {*after.config.settings, *dict(after.config.raw)} if after else set()
         if after is None or dict(lines).keys() - has:
             raise ClusterFailed(f"its configuration lacks the change of {keys}")
-        return evolve(planned_failback, stored=after)
+        return evolve(plan, stored=after)
 
-    def _finish(self, planned_failback: PlannedFailback, change: Change) -> None:
-        db, host_id, waiting = change.db, self.context.host_id, planned_failback.belongings.waiting
-        used = (
-            {one.name for one in planned_failback.stored.config.volumes()}
-            if planned_failback.stored
-            else set()
-        )
-        rest = [one for one in planned_failback.guest.volumes if one.name not in used]
-        later = tuple(one for one in rest if one.key in dict(waiting))
+    def _finish(self, plan: PlannedFailback, change: Change) -> None:
+        """Record the end of the failback: release the guest's record, and keep its unused old volumes.
+
+        If some devices could not come back yet, a record with those remains for a later failback.
+        """
+        db, host_id, waiting = change.db, self.context.host_id, plan.belongings.waiting
+        used = {volume.name for volume in plan.stored.config.volumes()} if plan.stored else set()
+        rest = [volume for volume in plan.guest.volumes if volume.name not in used]
+        later = tuple(volume for volume in rest if volume.key in dict(waiting))
         failback.release(
             db,
             host_id,
-            evolve(planned_failback.guest, volumes=tuple(one for one in rest if one not in later)),
+            evolve(plan.guest, volumes=tuple(volume for volume in rest if volume not in later)),
         )
         if waiting:
             failback.put(
                 db,
                 host_id,
                 evolve(
-                    planned_failback.guest,
+                    plan.guest,
                     left=tuple(waiting),
                     volumes=later,
                     comes_from="",
                     owed=PendingUndo(),
                 ),
             )
-        if (
-            planned_failback.stored is not None
-            and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None
-        ):
+        if plan.stored is not None and (parked_for := unfinished_steps.home_of(db, self.vmid)) is not None:
             unfinished_steps.forget_guest(db, parked_for, self.vmid)
 
 
-def _possible(planned_failback: PlannedFailback) -> PlannedFailback:
-    if planned_failback.obstacle:
-        raise ClusterFailed(planned_failback.obstacle)
-    return planned_failback
+def _require_possible(plan: PlannedFailback) -> PlannedFailback:
+    """Return the plan unchanged, or raise `ClusterFailed` with its obstacle."""
+    if plan.obstacle:
+        raise ClusterFailed(plan.obstacle)
+    return plan

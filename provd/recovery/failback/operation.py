@@ -29,22 +29,29 @@ from provd.store.recovery import failback
 
 
 def resolved(db: Db, host: Host, orders: ReturnOrders) -> ReturnOrders:
-    """With each guest and volume named. Raises `Invalid`, `NotFound` and `Conflict`."""
+    """Validate the return orders, and return them with every guest and old volume named explicitly.
+
+    Empty orders mean all rescued guests of the host. Raises `Invalid`, `NotFound` and `Conflict`.
+    """
     name, away = host.hostname, failback.of(db, host.id)
     if unknown := set(orders.guests) - away.keys():
         raise Invalid(f"guest {min(unknown)} does not wait for a return to {name}", "guests")
     old = chosen(failback.old_volumes(db, host.id), orders.use_old, name)
-    if early := [one.guest.vmid for one in old if one not in failback.spares(db, host.id)]:
+    if early := [spare.guest.vmid for spare in old if spare not in failback.spares(db, host.id)]:
         raise Conflict(f"return guest {early[0]} first, with `provd host return {name}`")
-    if len({(one.guest.vmid, one.volume.key) for one in old}) < len(old):
+    if len({(spare.guest.vmid, spare.volume.key) for spare in old}) < len(old):
         raise Invalid("name only one old volume for each disk of a guest", "use_old")
     guests = orders.guests if orders.guests or old else tuple(away)
-    return ReturnOrders(guests=guests, use_old=tuple(one.volume.name for one in old))
+    return ReturnOrders(guests=guests, use_old=tuple(spare.volume.name for spare in old))
 
 
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: FailbackOptions
 ) -> None:
+    """Store the orders and the guests' initial progress when a failback starts, and log it.
+
+    Raises `Conflict` if there is nothing to return.
+    """
     orders = resolved(change.db, host, options.orders)
     if orders == ReturnOrders():
         raise Conflict(f"no rescued guest has to return to {host.hostname}")
@@ -57,12 +64,18 @@ def _start(
 
 
 def _records(context: Context) -> dict[int, RescuedGuest]:
+    """Return the records of the host's rescued guests, by ID."""
     return context.store.read(lambda db: failback.of(db, context.host_id))
 
 
-async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[str]:
+async def _return_guest(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[str]:
+    """Carry out the orders for one guest: return it, swap in chosen old volumes, and resume replication.
+
+    Return notes on what the guest lacks afterwards.
+    """
+
     def spares() -> list[Spare]:
-        """The return can change their names, and add others."""
+        """Read the guest's old volumes anew, because the failback can rename them and add others."""
         found = context.store.read(lambda db: failback.spares(db, context.host_id))
         return [spare for spare in found if spare.guest.vmid == vmid]
 
@@ -83,7 +96,10 @@ async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[
 
 
 async def _protect_old_volumes(context: Context, vmid: int) -> None:
-    """Once the guest is home, each of its jobs can turn towards them. Without a job, `make_way` is enough."""
+    """Protect the guest's old volumes from replication, or raise `ClusterFailed` if a job endangers them.
+
+    Once the guest is back, each of its jobs can replicate onto them. Without a job, `make_way` is enough.
+    """
     services = context.services
     for node, error in (await services[ReplicationGuard].resume(vmid)).items():
         if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
@@ -91,7 +107,11 @@ async def _protect_old_volumes(context: Context, vmid: int) -> None:
 
 
 async def _return(context: Context) -> str:
-    """Servers and provd's own guest come last, because their restart can interrupt the work."""
+    """Carry out the return orders guest by guest, and return the warnings as one text.
+
+    Infrastructure guests and provd's own guest come last, because their restart can interrupt the work. If a
+    guest fails, the others are still tried, and `ClusterFailed` is raised at the end.
+    """
     read, own, name = (
         context.store.read,
         context.services[Protection].own_guest.last,
@@ -102,20 +122,26 @@ async def _return(context: Context) -> str:
         read(infrastructure_guests.get),
     )
     spares = read(lambda db: failback.spares(db, context.host_id))
-    vmids = {*orders.guests, *(one.guest.vmid for one in spares if any(map(one.is_called, orders.use_old)))}
+    vmids = {
+        *orders.guests,
+        *(spare.guest.vmid for spare in spares if any(map(spare.is_called, orders.use_old))),
+    }
 
     async def show(vmid: int, stage: GuestStage, detail: str = "") -> None:
+        """Store the guest's progress, if it is among those ordered to return."""
         if vmid in orders.guests:
             progress = GuestProgress(vmid, stage, detail=detail)
-            await context.fleet.change(lambda it: guest_progress.put(it.db, context.operation.id, progress))
+            await context.fleet.change(
+                lambda change: guest_progress.put(change.db, context.operation.id, progress)
+            )
 
     problems, warnings = [], []
     for vmid in sorted(
-        vmids, key=lambda it: (own is not None and it == own.vmid, bool(known.of_guest(it)), it)
+        vmids, key=lambda vmid: (own is not None and vmid == own.vmid, bool(known.of_guest(vmid)), vmid)
     ):
         await show(vmid, GuestStage.MOVING)
         try:
-            if lacks := await _serve(context, vmid, orders):
+            if lacks := await _return_guest(context, vmid, orders):
                 warnings.append(f"Guest {vmid}: {' '.join(lacks)}")
                 await context.report(Event.GUEST_WITHOUT_DISKS, warnings[-1], Level.WARNING)
             await show(vmid, GuestStage.DONE, " ".join(lacks))
@@ -134,20 +160,28 @@ async def _return(context: Context) -> str:
 
 
 async def _undo(context: Context) -> None:
-    for one in _records(context).values():
-        if one.owed != PendingUndo() or one.is_swap:
+    """Resume the HA services, replication and storage clients that the failback left suspended.
+
+    Failures of the cluster or of SSH are ignored.
+    """
+    for record in _records(context).values():
+        if record.owed != PendingUndo() or record.is_swap:
             with suppress(ClusterFailed, SshFailed):  # `_explain` names what is left.
-                await Surroundings(context, one.vmid).put_back()
+                await Surroundings(context, record.vmid).put_back()
 
 
 def _explain(context: Context, reason: Reason) -> Reason:
-    if not (left := [str(one.owed) for one in _records(context).values() if one.owed != PendingUndo()]):
+    """Add to a failure's reason what is still suspended, and the command that resumes it."""
+    if not (
+        pending := [str(record.owed) for record in _records(context).values() if record.owed != PendingUndo()]
+    ):
         return reason
     advice = f"To put that right: `provd host return {context.host.hostname}`."
-    return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, advice])
+    return evolve(reason, evidence=[*reason.evidence, *pending], advice=[*reason.advice, advice])
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences that tell the owner what a cancellation of the failback leaves behind."""
     yield "A migration or restart that has begun continues in Proxmox VE."
     yield "The next return does what is left."
 

@@ -1,4 +1,4 @@
-"""What a return does with each rescued guest. The dry run and the return itself use this plan."""
+"""Plans what a failback does with each rescued guest. The dry run and the operation both use it."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -28,28 +28,34 @@ from provd.proxmox.read.resources import read_free_space
 
 @frozen(kw_only=True)
 class PlannedFailback:
+    """The plan for returning one rescued guest to its original node."""
+
     guest: RescuedGuest
     stored: StoredGuest | None = None
-    """None: it was deleted, or belongs to another node."""
+    """The guest's current configuration. None if it was deleted, or belongs to another node."""
     obstacle: str = ""
+    """Why the guest cannot return. Empty if it can."""
     placement: Placement | None = None
-    """None: it needs no migration."""
+    """The planned migration, or None if the guest needs none."""
     way: storage_route.Route = Factory(storage_route.Route)
     renamed: Sequence[str] = ()
-    """The volumes at home that get another name first."""
+    """The volumes on the original node that are renamed first."""
     moves: Mapping[str, str] = Factory(dict)
-    """By key, the storages to which volumes move afterwards."""
+    """The storages to which volumes move after the migration, by key."""
     belongings: ReturnedDevices = Factory(ReturnedDevices)
     is_unrestored: bool = False
-    """Its restore never happened, and its own volumes have survived."""
+    """Whether the guest's restore never happened, and its own volumes have survived."""
     restarts: bool = False
     clients: tuple[int, ...] = ()
+    """The running guests on its storage, which are shut down while it restarts."""
 
     @property
     def message(self) -> str:
+        """Return a description of what the failback does with the guest, or of why it cannot return."""
         return " ".join(self._sentences())
 
     def _sentences(self) -> Iterator[str]:
+        """Yield the sentences of the plan's message: its obstacle, or the migration and disk changes."""
         if self.obstacle:
             yield f"It cannot return: {self.obstacle}."
             return
@@ -69,12 +75,16 @@ class PlannedFailback:
         yield from (f"{key} moves to {storage}." for key, storage in self.moves.items())
         yield from (*self.belongings.notes, *self.belongings.lacks)
         back = {*self.belongings.returned, *dict(self.belongings.waiting)}
-        if not self.is_unrestored and (keys := [it.key for it in self.guest.volumes if it.key not in back]):
+        if not self.is_unrestored and (
+            keys := [volume.key for volume in self.guest.volumes if volume.key not in back]
+        ):
             yield f"Its old {listed(keys)} will be kept until you choose."
 
 
 @frozen(kw_only=True)
 class Planner:
+    """Plans the failback of guests from one observation of the cluster and their original node."""
+
     admin: ClusterAdmin
     look: HomeObservation
     servers: Servers
@@ -86,57 +96,66 @@ class Planner:
     """Why no guest may leave or reach a node now, by the name of its host."""
 
     async def planned_failbacks(self, guests: Sequence[RescuedGuest]) -> list[PlannedFailback]:
-        planned_failbacks = {one.vmid: self._plan_guest(self.look.verified(one)) for one in guests}
+        """Plan the return of each guest: its migration, disk moves and restart, or what prevents it."""
+        plans = {guest.vmid: self._plan_guest(self.look.verified(guest)) for guest in guests}
         moving = [
-            it.stored
-            for it in planned_failbacks.values()
-            if it.stored and not it.obstacle and not it.is_unrestored
+            plan.stored
+            for plan in plans.values()
+            if plan.stored and not plan.obstacle and not plan.is_unrestored
         ]
-        for node in sorted({one.node for one in moving} - {self.look.home.node}):
-            there = [one for one in moving if one.node == node]
+        for node in sorted({guest.node for guest in moving} - {self.look.home.node}):
+            there = [guest for guest in moving if guest.node == node]
             try:
                 with trio.fail_after(SETTLE_SECONDS):
-                    found = await self.admin.migrations(node, [self._listed(one) for one in there])
-                    planned_failbacks |= self._placed(await self._with_room(found), planned_failbacks)
+                    migrations = await self.admin.migrations(node, [self._listed(guest) for guest in there])
+                    plans |= self._placed(await self._with_room(migrations), plans)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
                 why = str(exc).removesuffix(".") or f"{node} does not answer"
-                planned_failbacks |= {
-                    one.vmid: evolve(planned_failbacks[one.vmid], obstacle=why) for one in there
-                }
-        return [self.with_restart(self._with_moves(one)) for one in planned_failbacks.values()]
+                plans |= {guest.vmid: evolve(plans[guest.vmid], obstacle=why) for guest in there}
+        return [self.with_restart(self._with_moves(plan)) for plan in plans.values()]
 
     def _plan_guest(self, guest: RescuedGuest) -> PlannedFailback:
+        """Begin a guest's plan with the devices that it gets back and any obstacle, but no migration yet.
+
+        Obstacles are an offline or closed node and a lock. A guest whose restore never happened is marked as
+        unrestored.
+        """
         home, stored = self.look.home, self.look.stored(guest)
         if stored is None or not guest.returns:
             return PlannedFailback(guest=guest)
-        planned_failback = PlannedFailback(
-            guest=guest, stored=stored, belongings=returned_devices(guest, stored, home)
-        )
+        plan = PlannedFailback(guest=guest, stored=stored, belongings=returned_devices(guest, stored, home))
         lock = stored.config.settings.get("lock")
         if stored.node not in self.look.view.online:
             advice = f"start it, or use `provd host rescue {stored.node.lower()}`. {MAY_STAY_OFF}"
-            return evolve(planned_failback, obstacle=f"{stored.node} is offline: {advice}")
+            return evolve(plan, obstacle=f"{stored.node} is offline: {advice}")
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
-            return evolve(planned_failback, obstacle=why)
+            return evolve(plan, obstacle=why)
         if lock != "create":
-            return evolve(planned_failback, obstacle=f"it is locked ({lock})" if lock else "")
-        old = {(one.key, one.name) for one in GuestConfig(guest.settings, False).volumes()}
-        own = {one.name for one in guest.volumes if not one.is_newer} | home.in_use
-        disks = [one for one in stored.disks if one.storage]
+            return evolve(plan, obstacle=f"it is locked ({lock})" if lock else "")
+        old = {(volume.key, volume.name) for volume in GuestConfig(guest.settings, False).volumes()}
+        own = {volume.name for volume in guest.volumes if not volume.is_newer} | home.in_use
+        disks = [disk for disk in stored.disks if disk.storage]
         if (
             disks
             and stored.node != home.node
-            and all((it.key, it.name) in old and it.name in own and home.has(it.name) for it in disks)
+            and all(
+                (disk.key, disk.name) in old and disk.name in own and home.has(disk.name) for disk in disks
+            )
         ):
-            return evolve(planned_failback, is_unrestored=True)
+            return evolve(plan, is_unrestored=True)
         return evolve(
-            planned_failback,
+            plan,
             obstacle=f"its restore has not ended: see `provd host guests {home.node.lower()}`",
         )
 
     def _listed(self, stored: StoredGuest) -> Guest:
-        """The list of the cluster is some seconds behind."""
-        status = next((one.status for one in self.look.view.guests if one.vmid == stored.vmid), "unknown")
+        """Build the guest's list entry from its configuration, with only the status from the cluster's list.
+
+        That list is some seconds behind.
+        """
+        status = next(
+            (guest.status for guest in self.look.view.guests if guest.vmid == stored.vmid), "unknown"
+        )
         return Guest(
             vmid=stored.vmid,
             kind=stored.kind,
@@ -146,109 +165,123 @@ class Planner:
             template=is_true(stored.config.settings.get("template")),
         )
 
-    async def _with_room(self, found: Migrations) -> Migrations:
-        """A node that has just started has not reported its storages yet."""
+    async def _with_room(self, migrations: Migrations) -> Migrations:
+        """Add the free space of those storages on the original node that the cluster reports as inactive.
+
+        A node that has just started has not reported its storages yet.
+        """
         node, room = self.look.home.node, {}
-        for storage in (one for one in self.look.home.listed if (node, one) in found.inactive):
+        for storage in (
+            storage for storage in self.look.home.listed if (node, storage) in migrations.inactive
+        ):
             with suppress(ClusterFailed):
                 room[node, storage] = await read_free_space(partial(run_on, self.admin, node), storage)
-        return evolve(found, room={**found.room, **room}, inactive=found.inactive.difference(room))
+        return evolve(
+            migrations, room={**migrations.room, **room}, inactive=migrations.inactive.difference(room)
+        )
 
     def _placed(
-        self, found: Migrations, planned_failbacks: Mapping[int, PlannedFailback]
+        self, migrations: Migrations, plans: Mapping[int, PlannedFailback]
     ) -> dict[int, PlannedFailback]:
-        look, each, ways, placed = self.look, [], {}, {}
-        for one in found.each:
-            vmid = one.guest.vmid
+        """Return the plans of the migrating guests with placement, storage route, renames and obstacle."""
+        observation, each, ways, placed = self.look, [], {}, {}
+        for direct in migrations.each:
+            vmid = direct.guest.vmid
             migration, ways[vmid] = storage_route.routed(
-                one,
-                planned_failbacks[vmid].guest,
-                look.configs[vmid],
-                look.home,
-                look.view.jobs_of(vmid),
-                found.room,
+                direct,
+                plans[vmid].guest,
+                observation.configs[vmid],
+                observation.home,
+                observation.view.jobs_of(vmid),
+                migrations.room,
             )
             each.append(migration)
         short = {
-            one.guest.vmid
-            for one in each
-            for storage, size in one.copied.items()
-            if not one.obstacle and size > found.room.get((look.home.node, storage), size)
+            migration.guest.vmid
+            for migration in each
+            for storage, size in migration.copied.items()
+            if not migration.obstacle and size > migrations.room.get((observation.home.node, storage), size)
         }
-        for it in plan_return(evolve(found, each=each), look.home.node):
-            vmid, obstacle = it.guest.vmid, it.reason if it.way is Way.STAYS else ""
+        for placement in plan_return(evolve(migrations, each=each), observation.home.node):
+            vmid, obstacle = placement.guest.vmid, placement.reason if placement.way is Way.STAYS else ""
             if obstacle and vmid in short:
-                name = look.home.node.lower()
+                name = observation.home.node.lower()
                 obstacle += (
                     ". A thin disk counts with its full size, because a migration can fill it. Enlarge that "
                     f"storage, or free space on it: `provd host volumes {name}` lists old volumes"
                 )
-            kept = self.kept - planned_failbacks[vmid].guest.taken_along
-            renamed, why = storage_route.in_the_way(look.configs[vmid], look.home, ways[vmid], kept)
+            kept = self.kept - plans[vmid].guest.taken_along
+            renamed, why = storage_route.in_the_way(
+                observation.configs[vmid], observation.home, ways[vmid], kept
+            )
             placed[vmid] = evolve(
-                planned_failbacks[vmid],
-                placement=it,
+                plans[vmid],
+                placement=placement,
                 way=ways[vmid],
                 renamed=renamed,
                 obstacle=obstacle or why,
             )
         return placed
 
-    def _with_moves(self, planned_failback: PlannedFailback) -> PlannedFailback:
-        """Whoever has brought it home by hand has chosen its storages."""
-        if planned_failback.stored is None or not (
-            planned_failback.placement or planned_failback.guest.comes_from
-        ):
-            return planned_failback
-        moves = storage_route.moves(
-            planned_failback.guest, planned_failback.stored, self.look.home, planned_failback.way
-        )
-        if moves and planned_failback.stored.config.has_snapshots:
+    def _with_moves(self, plan: PlannedFailback) -> PlannedFailback:
+        """Add the disk moves that bring the guest's volumes back to their original storages.
+
+        A guest with snapshots gets a note instead. A guest that was migrated back by hand gets no moves,
+        because the owner has chosen its storages.
+        """
+        if plan.stored is None or not (plan.placement or plan.guest.comes_from):
+            return plan
+        moves = storage_route.moves(plan.guest, plan.stored, self.look.home, plan.way)
+        if moves and plan.stored.config.has_snapshots:
             note = f"It has snapshots, so {listed(list(moves))} cannot move to the original storage."
             return evolve(
-                planned_failback,
-                belongings=evolve(
-                    planned_failback.belongings, lacks=[*planned_failback.belongings.lacks, note]
-                ),
+                plan,
+                belongings=evolve(plan.belongings, lacks=[*plan.belongings.lacks, note]),
             )
-        return evolve(planned_failback, moves=moves)
+        return evolve(plan, moves=moves)
 
-    def with_restart(self, planned_failback: PlannedFailback) -> PlannedFailback:
-        if (
-            planned_failback.stored is None
-            or planned_failback.obstacle
-            or self._listed(planned_failback.stored).status == "stopped"
-        ):
-            return planned_failback
+    def with_restart(self, plan: PlannedFailback) -> PlannedFailback:
+        """Mark the plan as restarting the guest if it runs and the changes need that, and add its clients.
+
+        If provd's own guest uses its storage, the plan gets an obstacle instead.
+        """
+        if plan.stored is None or plan.obstacle or self._listed(plan.stored).status == "stopped":
+            return plan
         if not (
-            planned_failback.way.hops
-            or planned_failback.moves
-            or planned_failback.belongings.lines
-            or (planned_failback.placement and planned_failback.placement.way is Way.RESTARTS)
+            plan.way.hops
+            or plan.moves
+            or plan.belongings.lines
+            or (plan.placement and plan.placement.way is Way.RESTARTS)
         ):
-            return planned_failback
-        clients = self.clients(planned_failback.guest.vmid)
+            return plan
+        clients = self.clients(plan.guest.vmid)
         if self.own in clients:
             why = (
                 f"provd runs in guest {self.own}, which uses its storage: move the disks of that guest first"
             )
-            return evolve(planned_failback, obstacle=why)
-        return evolve(planned_failback, restarts=True, clients=clients)
+            return evolve(plan, obstacle=why)
+        return evolve(plan, restarts=True, clients=clients)
 
     def clients(self, vmid: int) -> tuple[int, ...]:
-        """The running guests that have a volume on it, also through another one. Servers come first."""
-        found, look = [vmid], self.look
-        for server in (one for one in found if self.servers.of_guest(one)):
-            served = (one for one in look.configs.values() if server in self._servers_of(one))
+        """Return the IDs of the running guests with a volume that this guest serves, directly or indirectly.
+
+        Servers come before their clients.
+        """
+        found, observation = [vmid], self.look
+        for server in (server for server in found if self.servers.of_guest(server)):
+            served = (guest for guest in observation.configs.values() if server in self._servers_of(guest))
             running = (
-                it for it in served if it.node in look.view.online and self._listed(it).status != "stopped"
+                guest
+                for guest in served
+                if guest.node in observation.view.online and self._listed(guest).status != "stopped"
             )
-            found += [one.vmid for one in running if one.vmid not in found]
+            found += [guest.vmid for guest in running if guest.vmid not in found]
         return tuple(found[1:])
 
     def _servers_of(self, guest: StoredGuest) -> set[int]:
+        """Return the IDs of the guests that serve this guest's disks or bind mounts."""
         each = (
-            self.servers.of_storage(it.storage) or self.servers.of_path(it.name, guest.node)
-            for it in guest.disks
+            self.servers.of_storage(disk.storage) or self.servers.of_path(disk.name, guest.node)
+            for disk in guest.disks
         )
-        return {one.vmid for servers in each for one in servers}
+        return {server.vmid for servers in each for server in servers}

@@ -1,4 +1,4 @@
-"""Keeps HA, replication and the clients of a storage out of the way while a guest returns."""
+"""Suspends HA, replication and the clients of a storage while a guest returns, and resumes them."""
 
 from functools import partial
 
@@ -32,43 +32,63 @@ _AT_REST = ("started", "stopped", "disabled")
 
 @frozen
 class Surroundings:
-    """Its methods raise `ClusterFailed` and `SshFailed`."""
+    """Suspends and resumes what would disturb a guest's failback: HA, replication and storage clients.
+
+    Its methods raise `ClusterFailed` and `SshFailed`.
+    """
 
     context: Context
     vmid: int
 
     @property
     def record(self) -> RescuedGuest:
+        """Return the guest's current rescue record from the database."""
         return self.context.store.read(lambda db: failback.of(db, self.context.host_id))[self.vmid]
 
-    async def clear(self, look: HomeObservation, planned_failback: PlannedFailback) -> None:
-        """HA would stop a guest hard, and drops the storages of a migration."""
-        if not (planned_failback.placement or planned_failback.moves or planned_failback.belongings.lines):
+    async def clear(self, observation: HomeObservation, plan: PlannedFailback) -> None:
+        """Prepare the failback: ready the replication, make HA ignore the guests, and shut the clients down.
+
+        What must be undone is recorded first. HA would stop a guest hard, and drops the target storages of a
+        migration. Nothing happens if the plan changes nothing.
+        """
+        if not (plan.placement or plan.moves or plan.belongings.lines):
             return
-        admin, node = self.context.services.admin, look.configs[self.vmid].node
+        admin, node = self.context.services.admin, observation.configs[self.vmid].node
         services = [
-            one for one in map(look.view.service, (self.vmid, *planned_failback.clients)) if one is not None
+            service
+            for service in map(observation.view.service, (self.vmid, *plan.clients))
+            if service is not None
         ]
-        states = {one.sid: "started" if one.state == "starting" else one.state for one in services}
-        if busy := [f"{sid} is in the state {it}" for sid, it in states.items() if it not in _AT_REST]:
+        states = {
+            service.sid: "started" if service.state == "starting" else service.state for service in services
+        }
+        if busy := [
+            f"{sid} is in the state {state}" for sid, state in states.items() if state not in _AT_REST
+        ]:
             raise ClusterFailed(f"{' and '.join(busy)}: wait for HA, or disable the service there")
-        if planned_failback.placement:
-            await self._prepare_job(look)
+        if plan.placement:
+            await self._prepare_job(observation)
         clients = [
-            look.configs[vmid] for vmid in planned_failback.clients if await self._runs(look.configs[vmid])
+            observation.configs[vmid] for vmid in plan.clients if await self._runs(observation.configs[vmid])
         ]
-        owed = PendingUndo(services=tuple(states.items()), clients=tuple(one.vmid for one in clients))
-        comes_from = self.record.comes_from if node == look.home.node else node
-        await self._save(evolve(self.record, owed=owed, comes_from=comes_from))
+        pending = PendingUndo(
+            services=tuple(states.items()), clients=tuple(client.vmid for client in clients)
+        )
+        comes_from = self.record.comes_from if node == observation.home.node else node
+        await self._save(evolve(self.record, owed=pending, comes_from=comes_from))
         for sid in states:
             await admin.run(ignore_command(sid))
-        for one in reversed(clients):
-            message = f"shutting guest {one.vmid} down while its storage server {self.vmid} restarts"
+        for client in reversed(clients):
+            message = f"shutting guest {client.vmid} down while its storage server {self.vmid} restarts"
             await self.context.report(Event.GUEST_MOVES, message)
-            await self.output(one.node, commands.shutdown_command(one, SHUTDOWN_SECONDS))
+            await self.output(client.node, commands.shutdown_command(client, SHUTDOWN_SECONDS))
 
     async def put_back(self) -> None:
-        """It first waits for a migration or restart that has outlived its connection."""
+        """Undo `clear`: start the storage clients again, and restore options, replication and HA states.
+
+        It first waits for a migration or restart that has outlived its connection. What fails stays in the
+        record.
+        """
         context, admin, record = self.context, self.context.services.admin, self.record
         for node in (await admin.cluster(None)).nodes:
             if node.online and node.name.lower() in (record.comes_from.lower(), context.host.hostname):
@@ -81,35 +101,46 @@ class Surroundings:
             failure = exc  # The guest itself still gets its replication and HA back.
         if record.owed.job is not None:
             await self._hand_over(record.owed.job, record.comes_from)
-        later = tuple(it for it in record.owed.services if failure and not it[0].endswith(f":{self.vmid}"))
-        if services := [one for one in record.owed.services if one not in later]:
-            known = {one.sid for one in await admin.services(None)}
-            for sid, state in (one for one in services if one[0] in known):
+        later = tuple(
+            service
+            for service in record.owed.services
+            if failure and not service[0].endswith(f":{self.vmid}")
+        )
+        if services := [service for service in record.owed.services if service not in later]:
+            known = {service.sid for service in await admin.services(None)}
+            for sid, state in (service for service in services if service[0] in known):
                 await admin.run(shell('ha-manager set "$1" --state "$2"', sid, state))
         if failure is not None:
             await self._save(evolve(self.record, owed=evolve(record.owed, services=later, job=None)))
             raise failure
         if record.is_swap:
-            await context.fleet.change(lambda it: failback.forget(it.db, context.host_id, self.vmid))
+            await context.fleet.change(lambda change: failback.forget(change.db, context.host_id, self.vmid))
         elif record.owed != PendingUndo():
             await self._save(evolve(self.record, owed=PendingUndo()))
 
     async def wait_for_server(self, vmid: int, node: str) -> str:
-        """Returns why a storage that this guest serves does not answer on `node`."""
+        """Wait until the storages that guest `vmid` serves answer on `node`.
+
+        Return why one does not answer, or an empty string.
+        """
         roles = [
-            it
-            for it in self.context.store.read(infrastructure_guests.get).of_guest(vmid)
-            if it.storage or it.path
+            role
+            for role in self.context.store.read(infrastructure_guests.get).of_guest(vmid)
+            if role.storage or role.path
         ]
         if roles and not ((guest := await self.stored(vmid)) and await self._runs(guest)):
             return f"guest {vmid} does not run"
-        for one in roles:
-            if why := await wait_until_answers(partial(self.run, node), one):
+        for role in roles:
+            if why := await wait_until_answers(partial(self.run, node), role):
                 await self.context.report(Event.GUEST_NOT_STARTED, why, Level.WARNING)
                 return why
         return ""
 
     async def _start_clients(self, vmids: tuple[int, ...]) -> None:
+        """Start these storage clients again in order, each once the server before it answers.
+
+        Raises `ClusterFailed` if one stays off.
+        """
         server, problems = self.vmid, []
         for vmid in vmids:
             if (guest := await self.stored(vmid)) is None:
@@ -125,18 +156,24 @@ class Surroundings:
         if problems:
             raise ClusterFailed("; ".join(problems))
 
-    async def _prepare_job(self, look: HomeObservation) -> None:
-        """A migration runs even a disabled job, and fails while the first run of a job copies the disks."""
+    async def _prepare_job(self, observation: HomeObservation) -> None:
+        """Before the migration, run the guest's replication jobs to its node, and remove disabled ones.
+
+        A migration runs even a disabled job, and fails while the first run of a job copies the disks.
+        """
         context, services = self.context, self.context.services
-        for job in (job for job in look.view.jobs_of(self.vmid) if job.target == look.home.node):
+        for job in (
+            job for job in observation.view.jobs_of(self.vmid) if job.target == observation.home.node
+        ):
             if job.disabled:
-                await services[ReplicationGuard].pause(context.host, look.configs[self.vmid], [job.id])
+                await services[ReplicationGuard].pause(context.host, observation.configs[self.vmid], [job.id])
                 await services[ReplicationGuard].remove_jobs(self.vmid)
             else:
                 await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
                 await replication.synchronize(services.admin, job)
 
     async def _hand_over(self, job: RemovedJob, former_node: str) -> None:
+        """Pass a replication job that a failback of 0.7.0 removed to the guard, which puts it back."""
         context = self.context
         home = (await context.services.admin.cluster(None)).node(context.host.hostname)
         if home is not None and (guest := await self.stored(self.vmid)) is not None:
@@ -151,16 +188,21 @@ class Surroundings:
             await context.services[ReplicationGuard].take_over(context.host, guest, paused, former_node)
 
     async def stored(self, vmid: int) -> StoredGuest | None:
+        """Read a guest's current configuration from the cluster, or return None if it does not exist."""
         return next(iter(await guests.read_guests(self.context.services.admin.run, "", [vmid])), None)
 
     async def run(self, node: str, command: str) -> Completed:
+        """Run a shell command that may take long on a node, and return its result."""
         return await run_slow(self.context, node, command)
 
     async def output(self, node: str, command: str) -> str:
+        """Run a shell command on a node and return its output. Raises `ClusterFailed` if it fails."""
         return await guests.output_of(partial(self.run, node), command)
 
     async def _runs(self, guest: StoredGuest) -> bool:
+        """Whether the guest is running, according to its node."""
         return await guests.is_running(partial(self.run, guest.node), guest.kind, guest.vmid)
 
     async def _save(self, record: RescuedGuest) -> None:
-        await self.context.fleet.change(lambda it: failback.put(it.db, self.context.host_id, record))
+        """Store the guest's rescue record in the database."""
+        await self.context.fleet.change(lambda change: failback.put(change.db, self.context.host_id, record))

@@ -1,4 +1,4 @@
-"""Lets the real search for disks and backups see only what a failure would leave."""
+"""Simulates a failure for the real search for disks and backups, which then sees only what would be left."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
@@ -24,26 +24,30 @@ from provd.recovery.forecast.assume_dead import AssumedOutage, Death
 from provd.recovery.forecast.devices import volumes_at
 
 CEPH_NODES = 3
-"""With fewer, Ceph stops when one fails."""
+"""The number of nodes below which Ceph stops when one of them fails."""
 
 _ON_THE_NODE = {Survival.NO: Origin.NOTHING, Survival.YES: Origin.DATA_DISK}
 
 
 @frozen
 class Left:
-    """What remains of the data in a place."""
+    """What remains of the data in a storage, volume or path after a failure, and how old it is."""
 
     origin: Origin
     data_at: datetime | None = None
 
     def as_volume(self, key: str, name: str) -> VolumeForecast:
+        """Return this result as the forecast for the volume with that key and name."""
         survives = self.origin in (Origin.SHARED, Origin.DATA_DISK)
         return VolumeForecast(key=key, name=name, origin=self.origin, data_at=self.data_at, survives=survives)
 
 
 @frozen(kw_only=True, eq=False)
 class Aftermath(RecoveryReader):
-    """One moment after a death. Once the node counts as replaced, it answers for its successor."""
+    """A reader of disks and backups that simulates one stage of the recovery from a node's death.
+
+    Once the node counts as replaced, it answers for the replacement.
+    """
 
     death: Death
     failure: Failure
@@ -53,9 +57,13 @@ class Aftermath(RecoveryReader):
 
     @classmethod
     def at(cls, death: Death, failure: Failure, way: Way, known: Mapping[int, GuestForecast]) -> Self:
-        """By hand, the owner can also reach the data of a server that does not come back."""
+        """Create the simulated reader for a recovery stage (`way`), given what has become of the guests.
+
+        Guests that have not come back count as down. In a manual recovery none does, because the owner can
+        also reach the data of a server that does not come back.
+        """
         view = ClusterView.of(death.afterwards)
-        back = {vmid for vmid, one in known.items() if one.way not in (Way.NONE, Way.BY_HAND)}
+        back = {vmid for vmid, guest in known.items() if guest.way not in (Way.NONE, Way.BY_HAND)}
         assumed = evolve(
             death.today,
             view=view if way is Way.RESCUE else evolve(view, cluster=death.survey.cluster),
@@ -67,14 +75,17 @@ class Aftermath(RecoveryReader):
 
     @cached_property
     def outage(self) -> AssumedOutage:
+        """Return the simulated outage of the servers that are still down at this stage."""
         return self.death.outage(self.down)
 
     @property
     def layout(self) -> ClusterLayout:
+        """Return the cluster's storage layout as it is before the failure."""
         return self.death.today.layout
 
     @property
     def loss(self) -> Loss:
+        """Return what the failure takes: the system disk or the whole machine, and the guests that stop."""
         return Loss(
             node=self.node, is_whole_machine=self.failure is Failure.MACHINE, guests=self.death.stricken
         )
@@ -82,7 +93,10 @@ class Aftermath(RecoveryReader):
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
     ) -> Sequence[ListedBackup] | NoAnswer:
-        """A server that comes from a copy only has the backups that are older."""
+        """List the guest's backups on a storage that would survive the failure, or `NoAnswer` if unknown.
+
+        A server that is restored from a copy only has the backups that are older than that copy.
+        """
         listed = await super().backups_on(storage, nodes, guest)
         if not nodes or not listed:
             return listed
@@ -92,9 +106,10 @@ class Aftermath(RecoveryReader):
             return listed
         if left.origin is Origin.UNKNOWN:
             return NoAnswer(f"provd cannot tell whether {storage} survives")
-        return [one for one in listed if left.data_at is None or one.at < left.data_at]
+        return [backup for backup in listed if left.data_at is None or backup.at < left.data_at]
 
     async def _look_for(self, home: str, volume: Volume) -> Located:
+        """Return where a volume would be after the failure, with a reason if it would be unreachable."""
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
         left = await self.left_of(volume.name, home)
@@ -105,22 +120,26 @@ class Aftermath(RecoveryReader):
         return await super()._look_for(home, volume)
 
     async def _missing_paths(self, guest: StoredGuest) -> list[str]:
-        """Return none, because today's system cannot tell what its successor would lack."""
+        """Return no missing paths, because today's system cannot tell what its replacement would lack."""
         return []
 
     async def left_of(self, place: str, node: str) -> Left:
-        """For a storage, a volume, or a path of `node`."""
+        """Return what the failure would leave of the data in a storage, a volume, or a path of `node`."""
         storage, location = self.storages.get(place.partition(":")[0]), self.locate(place, node)
         survival = survives(location, self.loss)
         if survival is Survival.WITH_GUEST:
             server = self.death.stricken[location.guests[0]]
-            each = [self._on_server(server, one) for one in self.holders(server, place)]
-            worst = max((one.origin for one in each), key=list(Origin).index, default=Origin.NOTHING)
-            return Left(worst, min((one.data_at for one in each if one.data_at), default=None))
+            remainders = [self._on_server(server, volume) for volume in self.holders(server, place)]
+            worst = max(
+                (remainder.origin for remainder in remainders), key=list(Origin).index, default=Origin.NOTHING
+            )
+            return Left(
+                worst, min((remainder.data_at for remainder in remainders if remainder.data_at), default=None)
+            )
         if not location.is_exported_by(self.node):
             if self._may_stop(storage, location):
                 return Left(Origin.UNKNOWN)
-            # The running node can know better than its saved settings.
+            # The running node can know better than its configuration backup.
             if node != self.node or await self._is_elsewhere(place, storage, location):
                 return Left(Origin.SHARED)
             if location.share:  # It is not mounted.
@@ -129,6 +148,7 @@ class Aftermath(RecoveryReader):
         return Left(_ON_THE_NODE.get(survival, Origin.UNKNOWN) if is_on_node else Origin.SHARED)
 
     async def in_replica(self, volume: Volume, node: str) -> Left:
+        """Return whether and from when `node` has a replica of the volume, as a `Left`."""
         datasets = await self.probe.ask([node], read_replicas)
         if isinstance(datasets, NoAnswer):
             return Left(Origin.UNKNOWN)
@@ -136,12 +156,18 @@ class Aftermath(RecoveryReader):
         return Left(Origin.REPLICA, at) if at else Left(Origin.NOTHING)
 
     async def absent_share(self, place: str, node: str) -> str:
-        """The mount point of the share on which it should be, if that does not answer or is not mounted."""
+        """Return the mount point of the share that should hold `place`, if it is silent or not mounted.
+
+        Otherwise the result is empty.
+        """
         share = self.locate(place, node).share
         return share if share and not await self.is_remote([node], self._directory_of(place, share)) else ""
 
     async def may_stay_silent(self, storage: str, node: str) -> bool:
-        """A server that lacks its data may not serve. No plan restores a disk that it cannot look for."""
+        """Whether the storage might not answer after the failure, even once its server is back.
+
+        A server that lacks its data may not serve. No plan restores a disk that it cannot search for.
+        """
         if storage not in self.storages:
             return False
         if self.server_of(storage, node) is not None:
@@ -149,31 +175,39 @@ class Aftermath(RecoveryReader):
         return self._may_stop(self.storages[storage], self.locate(storage, node))
 
     def server_of(self, place: str, node: str) -> StoredGuest | None:
-        """The guest that serves it, if that stops."""
+        """Return the guest that serves this storage, volume or path, if the failure stops it. Else None."""
         location = self.locate(place, node)
         is_served = survives(location, self.loss) is Survival.WITH_GUEST
         return self.death.stricken[location.guests[0]] if is_served else None
 
     def holders(self, server: StoredGuest, place: str) -> list[VolumeForecast]:
-        """The volumes in which it keeps what it serves. Unless an export tells, all but its system count."""
+        """Return the volumes in which a server guest is assumed to keep the storage or path that it serves.
+
+        Unless the export path identifies them, all count but its boot disk, which counts if it has no other.
+        """
         volumes = self.known[server.vmid].volumes if server.vmid in self.known else ()
         storage, system = self.storages.get(place.partition(":")[0]), boot_disk(server)
-        data = [one for one in volumes if not one.key.startswith(("efidisk", "tpmstate", "unused"))]
-        data = [one for one in data if one.key not in (system, EXCLUDE_PATH)]
+        data = [volume for volume in volumes if not volume.key.startswith(("efidisk", "tpmstate", "unused"))]
+        data = [volume for volume in data if volume.key not in (system, EXCLUDE_PATH)]
         if server.kind == "lxc" and storage is not None and storage.export:
-            paths = {one: PurePosixPath("/", server.config.options(one.key).get("mp", "")) for one in data}
+            paths = {
+                volume: PurePosixPath("/", server.config.options(volume.key).get("mp", "")) for volume in data
+            }
             export = PurePosixPath(storage.export)
             near = [
-                one for one, it in paths.items() if export.is_relative_to(it) or it.is_relative_to(export)
+                volume
+                for volume, path in paths.items()
+                if export.is_relative_to(path) or path.is_relative_to(export)
             ]
-            data = near or [*data, *(one for one in volumes if one.key == system)]
-        data = data or [one for one in volumes if one.key == system]
-        restored = {one.key for one in data if one.origin is Origin.BACKUP}
-        excluded = (one for one in volumes if one.key == EXCLUDE_PATH)
-        return [*data, *(one for one in excluded if restored & volumes_at(server, one.name))]
+            data = near or [*data, *(volume for volume in volumes if volume.key == system)]
+        data = data or [volume for volume in volumes if volume.key == system]
+        restored = {volume.key for volume in data if volume.origin is Origin.BACKUP}
+        excluded = (volume for volume in volumes if volume.key == EXCLUDE_PATH)
+        return [*data, *(volume for volume in excluded if restored & volumes_at(server, volume.name))]
 
     def _on_server(self, server: StoredGuest, volume: VolumeForecast) -> Left:
-        if self.is_rescue and any(one.key == volume.key for one in self.known[server.vmid].without):
+        """Return what is left of one volume of a server guest, for the guests that store data in it."""
+        if self.is_rescue and any(loss.key == volume.key for loss in self.known[server.vmid].without):
             return Left(Origin.NOTHING)
         if self.way is Way.BY_HAND and volume.survives and volume.data_at:
             return Left(Origin.DATA_DISK)
@@ -186,6 +220,7 @@ class Aftermath(RecoveryReader):
         return storage is not None and storage.type in ("rbd", "cephfs") and self._may_stop_ceph()
 
     def _may_stop_ceph(self) -> bool:
+        """Whether Ceph might stop without the node, because its other nodes are too few or unknown."""
         nodes = self.death.survey.ceph_nodes
         if nodes is None or (self.node in self.death.survey.ceph_unread and len(nodes) < CEPH_NODES - 1):
             return True
@@ -197,7 +232,10 @@ class Aftermath(RecoveryReader):
         return place if storage is None else max(storage.path, share, key=len)
 
     async def _is_elsewhere(self, place: str, storage: StorageDefinition | None, location: Location) -> bool:
-        """Only another node can tell a disk of a SAN from a local one."""
+        """Whether the data of this storage, volume or path is really stored outside the failing node.
+
+        Only another node can tell a disk of a SAN from a local one.
+        """
         if storage is None or storage.is_directory:
             path = self._directory_of(place, location.share)
             is_file = path.startswith("/") and not path.startswith("/dev/")

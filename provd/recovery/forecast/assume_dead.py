@@ -16,82 +16,111 @@ from provd.proxmox.read.probe import ClusterView
 
 @frozen
 class AssumedOutage(Outage):
-    """A real plan learns from a failed question that a storage is cut off. Today it still answers."""
+    """A simulated outage of some servers, which derives from their roles what would be cut off.
+
+    A real plan learns that from a failed query. In a forecast, the storage still answers.
+    """
 
     def why_dead(self, place: str, node: str) -> str:
+        """Return which stopped server this storage, volume or path needs, or an empty string if none."""
         found = self.missing(place, node)
         return f"it needs {found[0]}" if found else ""
 
     def missing(self, place: str, node: str) -> list[Server]:
+        """Return the stopped servers without which `node` cannot reach a storage, volume or path.
+
+        A role (storage server, gateway or DNS server) is missing only if all guests that fill it are down.
+        """
         if not self.down:
             return []
         way = self.servers.on_the_way_to(place.partition(":")[0])
-        jobs = [self.serving(place, node), *([one for one in way if one.role is it] for it in NETWORK)]
-        return [one for each in jobs if all(it.vmid in self.down for it in each) for one in each]
+        jobs = [
+            self.serving(place, node),
+            *([server for server in way if server.role is role] for role in NETWORK),
+        ]
+        return [server for group in jobs if all(peer.vmid in self.down for peer in group) for server in group]
 
 
 @frozen(kw_only=True, slots=False, eq=False)
 class Death:
+    """The assumed death of a running node, and its direct effects on guests, quorum and the QDevice."""
+
     survey: Survey
     """The cluster as it is."""
     today: RecoveryReader
-    """It assumes nothing. Its node is the one that would die."""
+    """The reader for the cluster as it really is. Its node is the one that would die."""
     guests: Sequence[StoredGuest]
-    """Those of all nodes."""
+    """The guests of all nodes."""
 
     @property
     def node(self) -> str:
+        """Return the name of the node that is assumed to die."""
         return self.today.node
 
     @cached_property
     def own(self) -> list[StoredGuest]:
-        return [one for one in self.guests if one.node == self.node]
+        """Return the guests on the node that is assumed to die."""
+        return [guest for guest in self.guests if guest.node == self.node]
 
     @cached_property
     def stricken(self) -> dict[int, StoredGuest]:
-        """Its own guests, and those on other nodes that lose a disk. Those can be servers in turn."""
-        found = {one.vmid: one for one in self.own}
+        """Return the guests that would stop, by ID: the node's own, and those elsewhere that lose a disk.
+
+        Those can be servers in turn, so their clients are included too.
+        """
+        affected = {guest.vmid: guest for guest in self.own}
         while True:
-            outage = self.outage(found)
+            outage = self.outage(affected)
             if not outage.down and not self._services:
-                return found
-            others = (one for one in self.guests if one.vmid not in found)
-            if not (new := [one for one in others if any(self._loses(one, it, outage) for it in one.disks)]):
-                return found
-            found |= {one.vmid: one for one in new}
+                return affected
+            others = (guest for guest in self.guests if guest.vmid not in affected)
+            if not (
+                new := [
+                    guest for guest in others if any(self._loses(guest, disk, outage) for disk in guest.disks)
+                ]
+            ):
+                return affected
+            affected |= {guest.vmid: guest for guest in new}
 
     @cached_property
     def stopped(self) -> frozenset[int]:
-        return frozenset(one.vmid for one in self.survey.guests or () if one.status == "stopped")
+        """Return the IDs of the guests that are already stopped before the failure."""
+        return frozenset(guest.vmid for guest in self.survey.guests or () if guest.status == "stopped")
 
     @cached_property
     def afterwards(self) -> Survey:
-        """The node and its guests are off, the votes are counted again, and another node answers."""
+        """Return the cluster survey as it would be after the node's death.
+
+        The node and the affected guests are off, the votes are counted again, and another node answers.
+        """
         cluster = self.survey.cluster
         assert cluster is not None, "a node is in a cluster"
         if self.takes_qdevice:
             cluster = evolve(cluster, qdevice_online=False)
         guests = tuple(
-            evolve(one, status="unknown") if one.vmid in self.stricken else one
-            for one in self.survey.guests or ()
+            evolve(guest, status="unknown") if guest.vmid in self.stricken else guest
+            for guest in self.survey.guests or ()
         )
         cluster, asked = cluster.with_off([self.node]), self.survey.asked
         if asked.partition(" ")[0] == self.node:
-            asked = next((one.name for one in cluster.nodes if one.online), asked)
+            asked = next((node.name for node in cluster.nodes if node.online), asked)
         return evolve(self.survey, asked=asked, cluster=cluster, guests=guests, tasks=())
 
     @cached_property
     def survivors(self) -> list[str]:
+        """Return the names of the nodes that would still be online."""
         return ClusterView.of(self.afterwards).online
 
     @cached_property
     def takes_qdevice(self) -> bool:
-        """The QDevice is the node or one of its guests, or is behind such a router."""
+        """Whether the QDevice would fail too: it is the node, an affected guest, or behind such a router."""
         servers = self.today.servers
-        for one in (it for it in servers.services if it.role is Role.QDEVICE):
-            routers = servers.guests_at(Service(role=Role.GATEWAY, host=one.via)) if one.via else {}
-            needed = (servers.guests_at(one), routers)
-            if one in self._services or any(it and it.keys() <= self.stricken.keys() for it in needed):
+        for qdevice in (service for service in servers.services if service.role is Role.QDEVICE):
+            routers = servers.guests_at(Service(role=Role.GATEWAY, host=qdevice.via)) if qdevice.via else {}
+            needed = (servers.guests_at(qdevice), routers)
+            if qdevice in self._services or any(
+                guests and guests.keys() <= self.stricken.keys() for guests in needed
+            ):
                 return True
         return False
 
@@ -101,6 +130,7 @@ class Death:
         return self.takes_qdevice and self.survey.cluster is not None and self.survey.cluster.qdevice_online
 
     def outage(self, down: Collection[int]) -> AssumedOutage:
+        """Return the simulated outage in which the infrastructure guests among `down` are stopped."""
         today = self.today
         stopped = {server.vmid for server in today.servers.all if server.vmid in down}
         return AssumedOutage(today.servers, stopped, today.layout)
@@ -111,10 +141,18 @@ class Death:
 
     @cached_property
     def _services(self) -> list[Service]:
+        """Return the recorded services that run directly on the node that is assumed to die."""
         addresses = self.today.dead.addresses
-        return [one for one in self.today.servers.services if one.is_machine(self.node, addresses)]
+        return [
+            service for service in self.today.servers.services if service.is_machine(self.node, addresses)
+        ]
 
     def _loses(self, guest: StoredGuest, disk: Volume, outage: AssumedOutage) -> bool:
-        """A share that is mounted already needs no name server."""
-        missing = (one for one in outage.missing(disk.name, guest.node) if one.role is not Role.NAME_SERVER)
+        """Whether the guest would lose access to this disk, because the node or a stopped guest serves it.
+
+        A share that is mounted already needs no DNS server.
+        """
+        missing = (
+            server for server in outage.missing(disk.name, guest.node) if server.role is not Role.NAME_SERVER
+        )
         return self.is_server_of(disk.name, guest.node) or any(missing)

@@ -48,6 +48,7 @@ async def has_oversized_disk(death: Death, guest: StoredGuest, storage: str) -> 
 
 
 async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
+    """Return the storages to which enabled backup jobs save the guest. Empty if the jobs are unreadable."""
     jobs = await death.today.probe.ask(death.today.view.online, read_jobs)
     if isinstance(jobs, NoAnswer):
         return set()
@@ -58,7 +59,7 @@ async def _job_storages(death: Death, guest: StoredGuest) -> set[str]:
 
 
 async def _free(death: Death, node: str, storage: str) -> int | None:
-    """Return the free bytes, or None if the cluster does not know them."""
+    """Return the free bytes of a storage on a node, or None if the cluster does not know them."""
     offers = await death.today.probe.ask(death.today.view.online, read_offers, frozenset())
     if isinstance(offers, NoAnswer) or (node, storage) in offers.members.inactive:
         return None

@@ -28,40 +28,53 @@ from provd.recovery.forecast.assume_dead import Death
 from provd.recovery.rescue.sources import backed_up
 
 OUTDATED = timedelta(days=8)
-"""A weekly job stays below this age. A guest that is off may have run an hour ago, but no template has."""
+"""The age above which a copy is outdated. A weekly job stays below it.
+
+A guest that is off may have run an hour ago, but no template has.
+"""
 AHEAD = timedelta(days=1)
-"""A copy can be made during a round, and the name of a backup has the local time of its node."""
+"""How far in the future a copy's date may be.
+
+A copy can be made during a forecast run, and the name of a backup has the local time of its node.
+"""
 
 
 @frozen(eq=False)
 class Causes:
+    """Finds the reasons why volumes would be lost or outdated if a node died."""
+
     death: Death
     ends: Mapping[Failure, Aftermath]
-    """When provd has brought back all that it can."""
+    """The state after each kind of failure, when provd has brought back all that it can."""
 
     async def explain(self, guest: GuestForecast) -> GuestForecast:
-        volumes = [evolve(one, cause=one.cause or await self._cause(guest, one)) for one in guest.volumes]
+        """Return the guest's forecast with a cause added to each volume that lacks a good copy."""
+        volumes = [
+            evolve(volume, cause=volume.cause or await self._cause(guest, volume)) for volume in guest.volumes
+        ]
         return evolve(guest, volumes=tuple(volumes))
 
     async def backup_places(self) -> tuple[BackupPlace, ...]:
-        node, servers, found = self.death.node, self.death.today.servers, []
-        for one in self._storages(node):
-            name, parsed = one.storage, one.parsed()
-            inside = f", namespace {one.namespace}" if one.namespace else ""
+        """Describe each backup storage of the node: its location, servers, and the failures it survives."""
+        node, servers, places = self.death.node, self.death.today.servers, []
+        for storage in self._storages(node):
+            name, parsed = storage.storage, storage.parsed()
+            inside = f", namespace {storage.namespace}" if storage.namespace else ""
             place = BackupPlace(
                 storage=name,
-                kind=one.type,
-                location=f"{parsed.server}:{one.export or one.share or one.datastore}{inside}"
+                kind=storage.type,
+                location=f"{parsed.server}:{storage.export or storage.share or storage.datastore}{inside}"
                 if parsed.server
-                else one.path,
-                survives=tuple([it for it in Failure if await self._survives(name, node, it)]),
+                else storage.path,
+                survives=tuple([failure for failure in Failure if await self._survives(name, node, failure)]),
                 servers=tuple(servers.candidates[vmid].label for vmid in sorted(servers.needed_for(name))),
-                is_encrypted=bool(one.encryption_key),
+                is_encrypted=bool(storage.encryption_key),
             )
-            found.append(place)
-        return tuple(found)
+            places.append(place)
+        return tuple(places)
 
     async def _cause(self, guest: GuestForecast, volume: VolumeForecast) -> Cause | None:
+        """Return why this volume has no recent, usable copy. None if it has one or its server is at fault."""
         today, stored = self.death.today, self.death.stricken[guest.vmid]
         if volume.data_at is not None and volume.data_at - today.view.at > AHEAD:
             return Cause(Reason.CLOCK)
@@ -75,15 +88,15 @@ class Causes:
         if volume.is_saved and not is_old and not is_locked_in and guest.way is not Way.NONE:
             return None
         if guest.way is Way.NONE:
-            for one in await today.disks(stored):
-                if one.key == volume.key and one.place is Place.UNREACHABLE:
-                    return Cause(Reason.UNREAD, one.name.partition(":")[0])
+            for disk in await today.disks(stored):
+                if disk.key == volume.key and disk.place is Place.UNREACHABLE:
+                    return Cause(Reason.UNREAD, disk.name.partition(":")[0])
             if volume.is_saved:
                 return None
         if volume.origin is Origin.UNKNOWN and (share := await self._absent_share(volume.name, stored)):
             return Cause(Reason.UNREAD, share)
         if not guest.runs and any(
-            (one.key, one.place) == (volume.key, Place.ABSENT) for one in await today.disks(stored)
+            (disk.key, disk.place) == (volume.key, Place.ABSENT) for disk in await today.disks(stored)
         ):
             return Cause(Reason.MISSING)
         if is_old and self._needs_node(volume.name, stored):
@@ -93,7 +106,7 @@ class Causes:
             return Cause(Reason.REPLICATION, job.id, is_disabled=job.disabled)
         if volume.is_unused:
             return Cause(Reason.UNUSED)
-        if volume.key in backed_up(stored) and any(one.name == volume.name for one in stored.disks):
+        if volume.key in backed_up(stored) and any(disk.name == volume.name for disk in stored.disks):
             return await self._of_included(stored)
         if served := await self._saved_into(stored, volume):
             return Cause(Reason.HOLDS_BACKUPS, served)
@@ -106,7 +119,7 @@ class Causes:
         return Cause(Reason.OUTSIDE)
 
     async def _of_included(self, guest: StoredGuest) -> Cause:
-        """Return the cause for a volume that a backup of the guest would have."""
+        """Return why a volume has no recent copy although it is included in the guest's backups."""
         cause = await self._why_no_backup(guest)
         if cause.reason is Reason.JOB_WITHOUT_RESULT:
             is_shared = cause.storage in (await self.ends[Failure.MACHINE].fate(guest)).guest.shares_id_on
@@ -116,24 +129,32 @@ class Causes:
         return cause
 
     async def _why_no_backup(self, guest: StoredGuest) -> Cause:
+        """Return why the guest has no backup that survives its node, such as no job or no safe storage.
+
+        The cause also names the storage to use for backups, if there is one.
+        """
         today = self.death.today
         listed, unread = await list_backups(today, guest)
-        safe = [one.storage for one in self._storages(guest.node) if await self._is_safe(one.storage, guest)]
+        safe = [
+            storage.storage
+            for storage in self._storages(guest.node)
+            if await self._is_safe(storage.storage, guest)
+        ]
         usable = sorted(
-            set(safe).difference(unread), key=lambda one: (len(today.servers.needed_for(one)), one)
+            set(safe).difference(unread), key=lambda name: (len(today.servers.needed_for(name)), name)
         )
         jobs = await self._jobs(guest)
         # A script often enables a storage only while its server is awake.
-        disabled = [name for name, one in today.storages.items() if one.disable and name in unread]
-        if not any(one.enabled and one.storage in usable for one in jobs):
-            for name in (one.storage for one in jobs if one.enabled):
+        disabled = [name for name, storage in today.storages.items() if storage.disable and name in unread]
+        if not any(job.enabled and job.storage in usable for job in jobs):
+            for name in (job.storage for job in jobs if job.enabled):
                 if name in disabled:
                     return Cause(Reason.STORAGE_DISABLED, name)
                 if share := await self._absent_share(backups_in(name), guest):
                     return Cause(Reason.UNREAD, share)
-        jobs = [one for one in jobs if one.storage in safe]
+        jobs = [job for job in jobs if job.storage in safe]
         if job := min(
-            jobs, key=lambda one: (one.node not in ("", guest.node), not one.enabled), default=None
+            jobs, key=lambda job: (job.node not in ("", guest.node), not job.enabled), default=None
         ):
             if job.storage in unread:
                 return Cause(Reason.UNREAD, job.storage)
@@ -147,39 +168,52 @@ class Causes:
             return Cause(Reason.UNREAD, safe[0])
         if disabled and not usable:
             return Cause(Reason.STORAGE_DISABLED, disabled[0])
-        dying = next((name for one in listed if (name := one.volume.partition(":")[0]) not in safe), "")
+        dying = next((name for backup in listed if (name := backup.volume.partition(":")[0]) not in safe), "")
         if not usable:
             return Cause(Reason.NO_STORAGE, dying)
         return Cause(Reason.STORAGE_DIES if dying else Reason.NO_JOB, dying, usable[0])
 
     async def _jobs(self, guest: StoredGuest) -> list[BackupJob]:
+        """Return the backup jobs that cover the guest, or none if they cannot be read."""
         answer = await self.death.today.probe.ask(self.death.today.view.online, read_jobs)
         return [] if isinstance(answer, NoAnswer) else answer.of(guest.vmid)
 
     async def _saved_into(self, guest: StoredGuest, volume: VolumeForecast) -> str:
-        """The storage in that volume to which a job writes the backups of the guest itself."""
+        """Return the storage inside this volume to which a job backs up the guest itself, or ""."""
         end = self.ends[Failure.MACHINE]
-        for name in (one.storage for one in await self._jobs(guest) if one.enabled):
+        for name in (job.storage for job in await self._jobs(guest) if job.enabled):
             if end.server_of(name, guest.node) == guest and any(
-                one.key == volume.key for one in end.holders(guest, name)
+                holder.key == volume.key for holder in end.holders(guest, name)
             ):
                 return name
         return ""
 
     async def _absent_share(self, place: str, guest: StoredGuest) -> str:
+        """Return the mount point of the share that should hold `place`, if it is silent or not mounted."""
         return await self.ends[Failure.MACHINE].absent_share(place, guest.node)
 
     def _storages(self, node: str) -> list[StorageDefinition]:
-        enabled = (one for one in self.death.today.storages.values() if not one.disable and one.is_on(node))
+        """Return the enabled storages of a node that take backups, sorted by name."""
+        enabled = (
+            storage
+            for storage in self.death.today.storages.values()
+            if not storage.disable and storage.is_on(node)
+        )
         return sorted(
-            (one for one in enabled if "backup" in one.content.split(",")), key=lambda one: one.storage
+            (storage for storage in enabled if "backup" in storage.content.split(",")),
+            key=lambda storage: storage.storage,
         )
 
     def _needs_node(self, place: str, guest: StoredGuest) -> bool:
+        """Whether the guest reaches this storage or volume only through a server that stops with the node."""
         return bool(self.death.outage(self.death.stricken).why_dead(place, guest.node))
 
     async def _is_safe(self, storage: str, guest: StoredGuest) -> bool:
-        """Two servers could each keep the backup of the other, so a server counts on none."""
+        """Whether a backup of the guest on this storage would survive the loss of the whole machine.
+
+        Two servers could each keep the backup of the other, so a server relies on none that stops with the
+        node.
+        """
         if self.death.today.servers.of_guest(guest.vmid) and self._needs_node(storage, guest):
             return False
         if guest.node != self.death.node and not self.death.today.storages[storage].is_shared:
@@ -189,6 +223,7 @@ class Causes:
         ).origin is Origin.SHARED
 
     async def _survives(self, storage: str, node: str, failure: Failure) -> bool:
+        """Whether the backups on this storage would exist and be reachable after the recovery."""
         end = self.ends[failure]
         left = await end.left_of(backups_in(storage), node)
         return left.origin not in (Origin.UNKNOWN, Origin.NOTHING) and not end.outage.why_dead(storage, node)

@@ -13,7 +13,10 @@ from provd.store.recovery import forecast
 
 
 async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
-    """`volume` is its key or its name. Raises `NotFound` and `Invalid`."""
+    """Mark a guest, or one of its volumes, as expendable, so that the forecast accepts its loss.
+
+    `volume` is its key or its name. Raises `NotFound` and `Invalid`.
+    """
 
     def write(change: Change) -> None:
         guest, old = _guest(change.db, vmid), forecast.record(change.db)
@@ -21,37 +24,48 @@ async def mark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
         new = dict.fromkeys(
             evolve(whole, key=part.key, volume=part.name) if part else whole
             for part in ([None] if volume is None else _volumes(guest, volume))
-            if not any(one.covers(guest, part) for one in old.marks)
+            if not any(existing.covers(guest, part) for existing in old.marks)
         )
         forecast.put_record(change.db, evolve(old, marks=(*old.marks, *new)))
-        for one in new:
-            note(change, f"{by} marked {one.label} as expendable.")
+        for added in new:
+            note(change, f"{by} marked {added.label} as expendable.")
 
     await fleet.change(write)
 
 
 async def unmark(fleet: Fleet, vmid: int, volume: str | None, by: str) -> None:
-    """Without `volume`, all marks of the guest. Raises `NotFound`."""
+    """Remove the expendable mark of a volume, or without `volume` all marks of the guest.
+
+    Raises `NotFound`.
+    """
 
     def write(change: Change) -> None:
         old = forecast.record(change.db)
-        ended = [one for one in old.marks if one.vmid == vmid and volume in (None, one.key, one.volume)]
+        ended = [
+            existing
+            for existing in old.marks
+            if existing.vmid == vmid and volume in (None, existing.key, existing.volume)
+        ]
         if not ended:
             raise NotFound(f"guest {vmid} has no such mark. `provd recovery expendable` lists all")
-        forecast.put_record(change.db, evolve(old, marks=tuple(one for one in old.marks if one not in ended)))
-        for one in ended:
-            note(change, f"{by} no longer counts {one.label} as expendable.")
+        forecast.put_record(
+            change.db, evolve(old, marks=tuple(existing for existing in old.marks if existing not in ended))
+        )
+        for removed in ended:
+            note(change, f"{by} no longer counts {removed.label} as expendable.")
 
     await fleet.change(write)
 
 
 def note(change: Change, message: str) -> None:
+    """Write a message about an expendable mark to the activity log."""
     change.note(NewActivity(event=Event.FORECAST_MARKED, message=message))
 
 
 def _guest(db: Db, vmid: int) -> GuestForecast:
-    newest_first = sorted(forecast.everyone(db).values(), key=lambda one: one.at, reverse=True)
-    if (found := next((one for one in guests_in(newest_first) if one.vmid == vmid), None)) is None:
+    """Return the guest's entry in the newest stored forecast that has it. Raises `NotFound`."""
+    newest_first = sorted(forecast.everyone(db).values(), key=lambda result: result.at, reverse=True)
+    if (found := next((guest for guest in guests_in(newest_first) if guest.vmid == vmid), None)) is None:
         raise NotFound(
             f"the last forecast has no guest {vmid}. If it is new, run `provd recovery check` first"
         )
@@ -59,13 +73,16 @@ def _guest(db: Db, vmid: int) -> GuestForecast:
 
 
 def _volumes(guest: GuestForecast, wanted: str) -> list[VolumeForecast]:
-    """A directory can be mounted twice."""
-    found = [one for one in guest.volumes if wanted in (one.key, one.name)]
+    """Return the guest's volumes with this key or name. Raises `Invalid` if none or different ones match.
+
+    There can be several, because a directory can be mounted twice.
+    """
+    found = [volume for volume in guest.volumes if wanted in (volume.key, volume.name)]
     if not found:
-        choices = listed([f"{one.key} ({one.name})" for one in guest.volumes], 20) or "none"
+        choices = listed([f"{volume.key} ({volume.name})" for volume in guest.volumes], 20) or "none"
         raise Invalid(
             f"{guest.label} has no volume {wanted[:80]!r}. The last forecast saw {choices}", "volume"
         )
-    if len(names := sorted({one.name for one in found})) > 1:
+    if len(names := sorted({volume.name for volume in found})) > 1:
         raise Invalid(f"{guest.label} has {wanted} more than once. Name one of {listed(names, 20)}", "volume")
     return found

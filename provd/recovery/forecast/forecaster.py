@@ -1,4 +1,4 @@
-"""Runs the plans of a rescue and of a replacement for nodes that still run. All share one look."""
+"""Runs the plans of a rescue and a replacement for nodes that still run. All share one observation."""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -35,33 +35,44 @@ from provd.recovery.rescue.decide import decide
 from provd.recovery.rescue.facts import RescueFacts
 
 SPARE_SECONDS = 10.0
+"""How long before its caller's deadline the forecast stops and returns what it has."""
 
 _CONFIRMED = RescueRequest(old_system_is_off=True, lower_expected_votes=True)
 
 
 @define
 class _Plans:
-    """A plan tries each guest on each node. Both failures often leave the same facts."""
+    """A cache for the last rescue plan.
+
+    A plan tries each guest on each node, and both kinds of failure often leave the same facts.
+    """
 
     _last: tuple[RescueFacts, RescuePlan] | None = None
 
     def of(self, facts: RescueFacts) -> RescuePlan:
+        """Return the rescue plan for these facts, reusing the last one if the facts are equal."""
         if self._last is None or self._last[0] != facts:
-            self._last = facts, _first_start(facts)
+            self._last = facts, _first_rescue(facts)
         return self._last[1]
 
 
 @frozen(eq=False)
 class Forecaster:
+    """Computes for each node what would happen to its guests and the cluster if it died."""
+
     replacements: ReplacementReader
     rescues: RescueReader
     copies: Copies
     _opened: dict[ListedBackup, BackupContent] = Factory(dict)
     _storages: dict[str, StorageDefinition] = Factory(dict)
-    """As they were when those backups were opened."""
+    """The storage definitions as they were when those backups were opened."""
 
     async def look(self, hosts: Sequence[Host]) -> list[NodeForecast]:
-        """Shortly before the deadline of its caller, it returns what it has. Raises `ClusterFailed`."""
+        """Read the cluster once, and return a recovery forecast for each host.
+
+        Shortly before its caller's deadline it stops, and the remaining hosts get a problem instead of a
+        result. Raises `ClusterFailed`.
+        """
         old_system = self.rescues.old_system
         survey = await old_system.connection.survey()
         if survey.cluster is None:
@@ -70,25 +81,28 @@ class Forecaster:
             raise ClusterFailed("the cluster does not list its guests and HA services")
         run, vmids = (
             StorageTimeouts(partial(run_on, old_system.admin)).run,
-            [one.vmid for one in survey.guests],
+            [guest.vmid for guest in survey.guests],
         )
         with one_dry_run():
             guests, reader = await RecoveryReader.open(run, ClusterView.of(survey), "", vmids)
-            self._forget(reader.storages, guests)
+            self._prune_cache(reader.storages, guests)
             reader = evolve(reader, opened=self._opened)
-            cards = {one.vmid: one.config.addresses for one in guests}
-            old_system.connection.own_guest.recognize(survey.guests, cards)
+            addresses = {guest.vmid: guest.config.addresses for guest in guests}
+            old_system.connection.own_guest.recognize(survey.guests, addresses)
             own = await read_own_facts(self.copies, reader.probe, reader.view.online)
             late = "the check ran out of time, because nodes or storages were slow to answer"
-            found = [NodeForecast(node=one.hostname, at=survey.at, problem=late) for one in hosts]
+            forecasts = [NodeForecast(node=host.hostname, at=survey.at, problem=late) for host in hosts]
             with trio.move_on_at(trio.current_effective_deadline() - SPARE_SECONDS):
-                # One after the other, because the saved settings of a node can be large.
+                # One after the other, because the configuration backup of a node can be large.
                 for index, host in enumerate(hosts):
-                    found[index] = await self._try(host, survey, reader, guests, own)
-            return found
+                    forecasts[index] = await self._try_forecast(host, survey, reader, guests, own)
+            return forecasts
 
-    def _forget(self, storages: Mapping[str, StorageDefinition], guests: Sequence[StoredGuest]) -> None:
-        """With another key, a backup no longer opens. Each storage keeps the newest ones of a guest."""
+    def _prune_cache(self, storages: Mapping[str, StorageDefinition], guests: Sequence[StoredGuest]) -> None:
+        """Drop cached backup contents whose storage has changed, whose guest is gone, or that are too many.
+
+        With another key, a backup may not open. Each storage keeps the newest ones of a guest.
+        """
         by_id, counts = {guest.vmid: guest for guest in guests}, Counter[tuple[str, str, int, int]]()
         for listed in sorted(self._opened, key=lambda listed: listed.at, reverse=True):
             name, guest = listed.storage, by_id.get(listed.vmid)
@@ -99,50 +113,52 @@ class Forecaster:
                 del self._opened[listed]
         self._storages.update(storages)
 
-    async def _try(
+    async def _try_forecast(
         self, host: Host, survey: Survey, reader: RecoveryReader, guests: Sequence[StoredGuest], own: OwnFacts
     ) -> NodeForecast:
-        member = survey.cluster.node(host.hostname) if survey.cluster else None
-        if member is None or not member.online:
-            problem = "the node is offline" if member else "the cluster does not list the node"
-            return NodeForecast(node=member.name if member else host.hostname, at=survey.at, problem=problem)
+        """Return a host's forecast. It only names a problem if the node is offline or a read fails."""
+        node = survey.cluster.node(host.hostname) if survey.cluster else None
+        if node is None or not node.online:
+            problem = "the node is offline" if node else "the cluster does not list the node"
+            return NodeForecast(node=node.name if node else host.hostname, at=survey.at, problem=problem)
         try:
-            dead = await dead_node(self.rescues.old_system, host, member)
-            reader = evolve(reader, node=member.name, dead=dead)
-            if not any(one.node == host.hostname for one in reader.servers.services):
+            dead = await dead_node(self.rescues.old_system, host, node)
+            reader = evolve(reader, node=node.name, dead=dead)
+            if not any(service.node == host.hostname for service in reader.servers.services):
                 servers = known_servers(
-                    reader.servers, (), reader.storages.values(), member.name, dead.settings
+                    reader.servers, (), reader.storages.values(), node.name, dead.settings
                 )
                 reader = evolve(reader, servers=servers)
             return await self._of_node(host, Death(survey=survey, today=reader, guests=guests), own)
         except (ClusterFailed, SshFailed, ProfileFailed, NotFound) as exc:
-            return NodeForecast(node=member.name, at=survey.at, problem=str(exc))
+            return NodeForecast(node=node.name, at=survey.at, problem=str(exc))
 
     async def _of_node(self, host: Host, death: Death, own: OwnFacts) -> NodeForecast:
+        """Simulate each kind of failure of the node, and return its forecast: guests, effects, obstacles."""
         cluster = death.afterwards.cluster
         facts = await self.replacements.foresee(
             host.id, death.afterwards if death.survivors else "no node is left"
         )
         in_the_way = tuple(obstacles.of_replacement(facts, loses_qdevice=death.loses_qdevice))
         plans = _Plans()
-        followed = [await self._follow(host, death, one, plans) for one in Failure]
+        followed = [await self._follow(host, death, failure, plans) for failure in Failure]
         causes = Causes(death, {ways.failure: ways.moment(Way.REPLACEMENT) for ways, _ in followed})
         scenarios = [
             evolve(
-                one,
+                scenario,
                 guests=tuple(await each(causes.explain, ways.in_order())),
                 stops=(
-                    *one.stops,
+                    *scenario.stops,
                     *obstacles.of_other_guests(death, ways.known),
                     *what_else_stops(own, host, death, ways.known),
                 ),
                 obstacles=(
-                    *one.obstacles,
+                    *scenario.obstacles,
                     *obstacles.of_restores(await ways.missing_room(), ways.known),
                     *in_the_way,
                 ),
             )
-            for ways, one in followed
+            for ways, scenario in followed
         ]
         return NodeForecast(
             node=death.node,
@@ -156,7 +172,10 @@ class Forecaster:
     async def _follow(
         self, host: Host, death: Death, failure: Failure, plans: _Plans
     ) -> tuple[Ways, Scenario]:
-        """The scenario only has what the plan of the rescue says."""
+        """Simulate the rescue and then the replacement for one kind of failure.
+
+        Return each guest's best recovery, and a scenario that only has what the rescue plan says.
+        """
         ways = Ways(death, failure)
         if not death.survivors:
             await ways.follow_replacement()
@@ -165,9 +184,9 @@ class Forecaster:
         facts = await read(death.own, ways.moment(Way.RESCUE))
         plan = plans.of(facts)
         if left := await ways.follow_rescue(plan.guests, facts):
-            facts, plan = _second_start(facts, plan, await read(left, ways.moment(Way.RESCUE)))
-            vmids = {one.vmid for one in left}
-            await ways.follow_rescue([one for one in plan.guests if one.vmid in vmids], facts, is_last=True)
+            facts, plan = _second_rescue(facts, plan, await read(left, ways.moment(Way.RESCUE)))
+            vmids = {guest.vmid for guest in left}
+            await ways.follow_rescue([row for row in plan.guests if row.vmid in vmids], facts, is_last=True)
         await ways.follow_replacement()
         return ways, Scenario(
             failure=failure,
@@ -177,30 +196,45 @@ class Forecaster:
         )
 
 
-def _first_start(facts: RescueFacts) -> RescuePlan:
-    """HA takes its room beside the replica, also where the plan prefers a newer backup."""
-    plan, guests = decide(facts, _CONFIRMED), {one.vmid: one.guest for one in facts.guests}
-    by_ha = [row for one in plan.guests if (row := after_ha(one, guests[one.vmid])) is not one]
-    return plan if all(one in plan.guests for one in by_ha) else _around(facts, by_ha)
+def _first_rescue(facts: RescueFacts) -> RescuePlan:
+    """Plan the first rescue after the death, with HA guests pinned to the nodes of their replicas.
+
+    HA takes its room there even where the plan prefers a newer backup.
+    """
+    plan, guests = decide(facts, _CONFIRMED), {guest.vmid: guest.guest for guest in facts.guests}
+    by_ha = [
+        row for planned in plan.guests if (row := after_ha(planned, guests[planned.vmid])) is not planned
+    ]
+    return plan if all(row in plan.guests for row in by_ha) else _plan_around(facts, by_ha)
 
 
-def _second_start(facts: RescueFacts, plan: RescuePlan, later: RescueFacts) -> tuple[RescueFacts, RescuePlan]:
-    """Plans the guests of `later` again, in the room that the other guests of `plan` leave."""
-    again = {one.vmid: one for one in later.guests}
-    guests = [again.get(one.vmid, one) for one in facts.guests]
+def _second_rescue(
+    facts: RescueFacts, plan: RescuePlan, later: RescueFacts
+) -> tuple[RescueFacts, RescuePlan]:
+    """Plan a second rescue for the guests of `later`, in the room that the other guests of `plan` leave.
+
+    Return the merged facts and the merged plan.
+    """
+    again = {guest.vmid: guest for guest in later.guests}
+    guests = [again.get(guest.vmid, guest) for guest in facts.guests]
     facts = evolve(facts, guests=guests, offers=later.offers, present=facts.present | later.present)
-    came = [one for one in plan.guests if one.target and one.vmid not in again]
-    rows = {one.vmid: one for one in _around(facts, came).guests}
-    return facts, evolve(plan, guests=tuple(rows[it.vmid] if it.vmid in again else it for it in plan.guests))
+    came = [row for row in plan.guests if row.target and row.vmid not in again]
+    rows = {row.vmid: row for row in _plan_around(facts, came).guests}
+    return facts, evolve(
+        plan, guests=tuple(rows[row.vmid] if row.vmid in again else row for row in plan.guests)
+    )
 
 
-def _around(facts: RescueFacts, rows: Sequence[PlannedGuest]) -> RescuePlan:
-    """The guests of `rows` keep their places."""
-    kept = {one.vmid: GuestChoice(vmid=one.vmid, target=one.target, storages=one.storages) for one in rows}
-    guests = [evolve(one, has_its_room=one.vmid in kept) for one in facts.guests]
+def _plan_around(facts: RescueFacts, rows: Sequence[PlannedGuest]) -> RescuePlan:
+    """Plan a rescue in which the guests of `rows` are placed first and keep their targets and storages."""
+    kept = {row.vmid: GuestChoice(vmid=row.vmid, target=row.target, storages=row.storages) for row in rows}
+    guests = [evolve(guest, has_its_room=guest.vmid in kept) for guest in facts.guests]
     return decide(evolve(facts, guests=guests), evolve(_CONFIRMED, guests=tuple(kept.values())))
 
 
 def _access(storage: StorageDefinition | None) -> StorageDefinition | None:
-    """Proxmox VE lists the content types and the nodes in any order."""
+    """Return a storage definition without its content types and nodes, so that two can be compared.
+
+    Proxmox VE lists those in any order.
+    """
     return storage and evolve(storage, content="", nodes="")

@@ -25,45 +25,55 @@ _OF_THE_SYSTEM = re.compile(
 
 
 def has_no_data(path: str) -> bool:
-    """For a path of the node: each system has it, or its files do not outlast a reboot."""
+    """Whether a path of the node holds no data to save: every system has it, or a reboot clears it."""
     return is_runtime_path(path) or _OF_THE_SYSTEM.match(path) is not None
 
 
 async def unused(moment: Aftermath, guest: StoredGuest, replica: Replica | None) -> list[VolumeForecast]:
-    """No backup has a disk that is not attached, but replication copies it."""
+    """Return the forecast for each of the guest's detached (`unusedN`) disks.
+
+    No backup has such a disk, but replication copies it.
+    """
     found = []
-    for one in (it for it in guest.config.volumes() if it.key.startswith("unused")):
-        left = await moment.left_of(one.name, guest.node)
+    for disk in (volume for volume in guest.config.volumes() if volume.key.startswith("unused")):
+        left = await moment.left_of(disk.name, guest.node)
         if left.origin is Origin.NOTHING and replica is not None:
-            left = await moment.in_replica(one, replica.node)
-        found.append(left.as_volume(one.key, one.name))
+            left = await moment.in_replica(disk, replica.node)
+        found.append(left.as_volume(disk.key, disk.name))
     return found
 
 
 async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]:
-    """No backup and no replica has these."""
+    """Return the forecast for data in the guest's host paths, mappings and passed-through devices.
+
+    No backup and no replica has these.
+    """
     config = guest.config
-    groups = tuple(f"/dev/{one.vgname}/" for one in moment.storages.values() if one.vgname)
-    paths = [one for one in config.paths() if not (one.is_common or one.is_mapped or has_no_data(one.path))]
-    places = [(one.key, one.path) for one in paths if holds_data(one.path) or one.path.startswith(groups)]
-    mapped, devices = [one for one in config.paths() if one.is_mapped], passed_through(config)
+    groups = tuple(f"/dev/{storage.vgname}/" for storage in moment.storages.values() if storage.vgname)
+    paths = [
+        path for path in config.paths() if not (path.is_common or path.is_mapped or has_no_data(path.path))
+    ]
+    places = [
+        (path.key, path.path) for path in paths if holds_data(path.path) or path.path.startswith(groups)
+    ]
+    mapped, devices = [path for path in config.paths() if path.is_mapped], passed_through(config)
     found: list[VolumeForecast] = []
     if mapped or devices:
-        equipment = await _devices(moment, guest)
-        if isinstance(equipment, NoAnswer):
-            keys = [*(one.key for one in mapped), *devices]
+        node_devices = await _devices(moment, guest)
+        if isinstance(node_devices, NoAnswer):
+            keys = [*(mapping.key for mapping in mapped), *devices]
             found = [_unread(key, f"the devices and mappings of {guest.node}") for key in keys]
         else:
             places += [
-                (one.key, path)
-                for one in mapped
-                for path in equipment.mappings.get(one.path, ())
+                (mapping.key, path)
+                for mapping in mapped
+                for path in node_devices.mappings.get(mapping.path, ())
                 if not has_no_data(path)
             ]
             found = [
                 _in_device(moment, guest, holder).as_volume(key, f"{holder} {address}")
                 for key in devices
-                for holder, address in equipment.holders(config, key)
+                for holder, address in node_devices.holders(config, key)
             ]
     return [(await moment.left_of(name, guest.node)).as_volume(key, name) for key, name in places] + found
 
@@ -71,29 +81,36 @@ async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]
 async def left_out(
     moment: Aftermath, guest: StoredGuest, backup: str, volumes: Sequence[VolumeForecast]
 ) -> list[VolumeForecast]:
-    """A backup does not record its exclusions, so those of today count."""
+    """Return a lost entry for each path that `exclude-path` keeps out of a container's restored volumes.
+
+    Caches, logs and the like are ignored. A backup does not record its exclusions, so the current ones count.
+    If they cannot be read, the only entry says so.
+    """
     if guest.kind != "lxc" or not backup:
         return []
-    equipment = await _devices(moment, guest)
+    node_devices = await _devices(moment, guest)
     jobs = await moment.probe.ask(moment.death.today.view.online, read_jobs)
-    if isinstance(equipment, NoAnswer):
+    if isinstance(node_devices, NoAnswer):
         return [_unread(EXCLUDE_PATH, f"/etc/vzdump.conf of {guest.node}")]
     if isinstance(jobs, NoAnswer):
         return [_unread(EXCLUDE_PATH, "the backup jobs")]
     storage = backup.partition(":")[0]
-    makers = [one for one in jobs.of(guest.vmid) if one.storage in ("", storage)]
-    makers = [one for one in makers if one.enabled and one.node in ("", guest.node)] or makers
-    patterns = {path: one.id for one in makers for path in one.exclude_path}
-    restored = {one.key for one in volumes if one.origin is Origin.BACKUP}
+    makers = [job for job in jobs.of(guest.vmid) if job.storage in ("", storage)]
+    makers = [job for job in makers if job.enabled and job.node in ("", guest.node)] or makers
+    patterns = {path: job.id for job in makers for path in job.exclude_path}
+    restored = {volume.key for volume in volumes if volume.origin is Origin.BACKUP}
     return [
         evolve(Left(Origin.NOTHING).as_volume(EXCLUDE_PATH, path), cause=Cause(Reason.PATHS, job, storage))
-        for path, job in (patterns | dict.fromkeys(equipment.excluded, "")).items()
+        for path, job in (patterns | dict.fromkeys(node_devices.excluded, "")).items()
         if path and not _HARMLESS.search(path) and restored & volumes_at(guest, path)
     ]
 
 
 def _in_device(moment: Aftermath, guest: StoredGuest, holder: Holder) -> Left:
-    """A node does not run from a device that it has given to a guest."""
+    """Return what the failure would leave of the data on a device that is passed through to the guest.
+
+    A node does not boot from such a device, so it survives the loss of the system disk.
+    """
     if guest.node != moment.node:
         return Left(Origin.SHARED)
     if moment.failure is Failure.SYSTEM_DISK:
@@ -102,8 +119,10 @@ def _in_device(moment: Aftermath, guest: StoredGuest, holder: Holder) -> Left:
 
 
 async def _devices(moment: Aftermath, guest: StoredGuest) -> NodeDevices | NoAnswer:
+    """Query the guest's node for its devices, mappings and vzdump exclusions."""
     return await moment.probe.ask([guest.node], read_devices, guest.node)
 
 
 def _unread(key: str, what: str) -> VolumeForecast:
+    """Return a volume forecast of unknown origin, which says that `what` could not be read."""
     return VolumeForecast(key=key, name="not read", origin=Origin.UNKNOWN, cause=Cause(Reason.UNSEEN, what))

@@ -16,10 +16,13 @@ from provd.recovery.rescue.facts import RescueFacts
 from provd.recovery.rescue.sources import copies
 
 _PASSING = frozenset({"ha", "host", "provd"})
-"""The wait for HA and for another operation ends by itself, and provd's own guest is dead by then."""
+"""The checks that the forecast ignores.
+
+The wait for HA and for another operation ends by itself, and provd's own guest is dead by then.
+"""
 _SHOWN_APART = frozenset({"guests", QUORUM})
 _ANSWERED_THEN = frozenset({"disks", "protection"})
-"""These cannot be overridden, but the owner only has to say a word."""
+"""The checks that cannot be overridden, but only need the owner's confirmation."""
 _MOVE_QDEVICE = (
     "Put the QDevice on a machine that needs no node, like a NAS or a Raspberry Pi: run "
     "`pvecm qdevice remove`, and then `pvecm qdevice setup ADDRESS`."
@@ -27,28 +30,36 @@ _MOVE_QDEVICE = (
 
 
 def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> Iterator[Effect]:
+    """Run the replacement checks, and yield the obstacles and notes that the owner can address today.
+
+    Checks that pass by themselves, or that the forecast shows elsewhere, are skipped.
+    """
     report = run_replacement_checks(facts)
-    lacks_votes = any(one.name == QUORUM for one in report.blockers)
-    for one in report.checks:
-        if one.name in _PASSING | _SHOWN_APART or (lacks_votes and one.name == "joining"):
+    lacks_votes = any(check.name == QUORUM for check in report.blockers)
+    for check in report.checks:
+        if check.name in _PASSING | _SHOWN_APART or (lacks_votes and check.name == "joining"):
             continue
-        if one.name == "snapshot" and one.result is not Result.OK:
+        if check.name == "snapshot" and check.result is not Result.OK:
             advice = f"Run `provd host saved-settings {facts.name} --take`, which also says why it fails."
             if facts.newest is not None and facts.newest.facts.half_restored:
                 advice = f"Finish the steps that `provd host unfinished {facts.name}` shows. {advice}"
-            severity = Severity.OBSTACLE if one.blocks else Severity.NOTE
-            yield Effect(name=one.name, severity=severity, message=one.message, advice=advice)
-        elif one.name == "qdevice" and loses_qdevice and one.blocks and not one.needs_consent:
+            severity = Severity.OBSTACLE if check.blocks else Severity.NOTE
+            yield Effect(name=check.name, severity=severity, message=check.message, advice=advice)
+        elif check.name == "qdevice" and loses_qdevice and check.blocks and not check.needs_consent:
             if facts.cluster is not None and facts.cluster.quorate:  # Otherwise `of_quorum` says it.
                 message = f"The QDevice fails with {facts.node}, and a replacement needs it back first."
-                yield Effect(name=one.name, severity=Severity.NOTE, message=message, advice=_MOVE_QDEVICE)
-        elif one.name == "settings" and one.result is not Result.OK:
-            yield Effect(name=one.name, severity=Severity.NOTE, message=one.message)
-        elif one.blocks and (one.name != "protection" or facts.host.protected):
-            yield _of_refusal(one, facts)
+                yield Effect(name=check.name, severity=Severity.NOTE, message=message, advice=_MOVE_QDEVICE)
+        elif check.name == "settings" and check.result is not Result.OK:
+            yield Effect(name=check.name, severity=Severity.NOTE, message=check.message)
+        elif check.blocks and (check.name != "protection" or facts.host.protected):
+            yield _of_refusal(check, facts)
 
 
 def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
+    """Convert a blocking replacement check to a forecast effect.
+
+    It is only a note if consent, an override or a USB stick gets past the check.
+    """
     if check.needs_consent or check.name in _ANSWERED_THEN:
         return Effect(name=check.name, severity=Severity.NOTE, message=check.message)
     severity, advice = Severity.OBSTACLE if check.final else Severity.NOTE, check.advice
@@ -62,11 +73,12 @@ def _of_refusal(check: Check, facts: ReplacementFacts) -> Effect:
 
 
 def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
+    """Yield an effect with advice if the cluster would have no quorum without the node."""
     cluster, before = death.afterwards.cluster, death.survey.cluster
     if cluster is None or before is None or cluster.quorate:
         return
     message = f"Without {death.node}, the cluster has no quorum, so no guest can start."
-    active = {one.node for one in death.survey.ha_services or () if one.state != "ignored"}
+    active = {service.node for service in death.survey.ha_services or () if service.state != "ignored"}
     if fenced := sorted(active.intersection(death.survivors)):
         message += f" HA resets {listed(fenced)} after a minute, which stops the guests there too."
     if death.takes_qdevice:
@@ -74,7 +86,7 @@ def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
         advice = _MOVE_QDEVICE
     elif missing := [*before.offline, *([] if before.qdevice_online else ["the QDevice"])]:
         advice = f"Bring {listed(missing)} back. {MAY_STAY_OFF}."
-    elif len({one.votes for one in before.nodes}) > 1:
+    elif len({node.votes for node in before.nodes}) > 1:
         advice = "Give each node one vote in corosync.conf. With an even number of nodes, add a QDevice."
     else:
         advice = "Add a QDevice on another machine with `pvecm qdevice setup ADDRESS`."
@@ -85,14 +97,15 @@ def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
 
 
 def homeless(facts: RescueFacts, plan: RescuePlan) -> list[PlannedGuest]:
-    """The guests that have a copy, but that no other node takes."""
-    coming = [one.vmid for one in plan.guests if one.target]
-    unplaced = (one for one in facts.guests if one.vmid not in coming)
-    with_copy = {one.vmid for one in unplaced if copies(facts, one, coming, coming)}
-    return [one for one in plan.guests if one.vmid in with_copy]
+    """Return the plan rows of the guests that have a copy, but that no other node takes."""
+    coming = [row.vmid for row in plan.guests if row.target]
+    unplaced = (affected for affected in facts.guests if affected.vmid not in coming)
+    with_copy = {affected.vmid for affected in unplaced if copies(facts, affected, coming, coming)}
+    return [row for row in plan.guests if row.vmid in with_copy]
 
 
 def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    """Yield an effect for each guest that finds no node or cannot be restored, and for unread facts."""
     for row in homeless(facts, plan):
         if (guest := guests[row.vmid]).way is not Way.NONE:
             yield Effect(
@@ -102,17 +115,22 @@ def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestFo
                 advice="Give another node what it lacks, or give guests less memory.",
                 guests=(row.vmid,),
             )
-    for one in facts.guests:
-        if advice := one.guest.restore_obstacle:
+    for affected in facts.guests:
+        if advice := affected.guest.restore_obstacle:
             message = "provd could not restore a backup."
             yield Effect(
-                name="restore", severity=Severity.OBSTACLE, message=message, advice=advice, guests=(one.vmid,)
+                name="restore",
+                severity=Severity.OBSTACLE,
+                message=message,
+                advice=advice,
+                guests=(affected.vmid,),
             )
-    for check in (one for one in plan.checks if one.name == "unread"):
+    for check in (check for check in plan.checks if check.name == "unread"):
         yield Effect(name=check.name, severity=Severity.NOTE, message=check.message)
 
 
 def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    """Yield an effect for each guest whose restore may lack storage space."""
     for vmid, missing in short.items():
         yield Effect(
             name="restore room",
@@ -124,12 +142,13 @@ def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestFore
 
 
 def of_other_guests(death: Death, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
-    if others := [one for one in guests.values() if one.node != death.node and one.runs]:
-        names = listed([f"{one.label} on {one.node}" for one in others], 20)
+    """Yield a note that lists the running guests on other nodes that would lose their disks or shares."""
+    if others := [guest for guest in guests.values() if guest.node != death.node and guest.runs]:
+        names = listed([f"{guest.label} on {guest.node}" for guest in others], 20)
         message = f"These guests stop too, because their disks or shares need {death.node}: {names}."
         yield Effect(
             name="other guests",
             severity=Severity.NOTE,
             message=message,
-            guests=tuple(one.vmid for one in others),
+            guests=tuple(guest.vmid for guest in others),
         )

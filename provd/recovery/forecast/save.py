@@ -1,4 +1,4 @@
-"""Stores a round together with its notification, so that a restart neither loses nor repeats that."""
+"""Stores a forecast run with its notification, so that a restart neither loses nor repeats that."""
 
 from collections.abc import Mapping, Sequence
 
@@ -15,23 +15,26 @@ from provd.store.recovery import forecast
 
 
 def keep(found: Sequence[NodeForecast], homes: Mapping[int, str], activity_id: int, change: Change) -> None:
-    """`found` has each node. One without a result keeps its last one."""
+    """Store the results of a forecast run, drop obsolete expendable marks, and log a warning if it got worse.
+
+    `found` has an entry for each node. A node without a result keeps its last one.
+    """
     last, old = forecast.everyone(change.db), forecast.record(change.db)
     results = [
-        one if one.scenarios else evolve(last.get(one.node.lower(), one), problem=one.problem)
-        for one in found
+        result if result.scenarios else evolve(last.get(result.node.lower(), result), problem=result.problem)
+        for result in found
     ]
-    fresh = [one for one in results if not one.problem]
-    ended = [one for one in old.marks if fresh and has_ended(one, fresh, homes)]
-    marks = tuple(one for one in old.marks if one not in ended)
-    shown = [with_marks(one, marks) for one in results]
-    known, worse = changes.compare(old.known, shown, change.at) if fresh else (old.known, [])
+    current = [result for result in results if not result.problem]
+    ended = [mark for mark in old.marks if current and has_ended(mark, current, homes)]
+    marks = tuple(mark for mark in old.marks if mark not in ended)
+    shown = [with_marks(result, marks) for result in results]
+    known, worse = changes.compare(old.known, shown, change.at) if current else (old.known, [])
     forecast.replace_all(change.db, results)
     forecast.put_record(
         change.db, evolve(old, marks=marks, known=known, homes=homes, activity_id=activity_id)
     )
-    for one in ended:
-        expendable.note(change, f"{one.label} is gone, and so is its mark as expendable.")
+    for mark in ended:
+        expendable.note(change, f"{mark.label} is gone, and so is its mark as expendable.")
     change.note(NewActivity(event=Event.FORECAST_CHECKED, message=f"Recovery forecast: {overall(shown)}."))
     if worse:
         change.note(

@@ -33,11 +33,11 @@ from provd.store.host_changes import Fleet
 from provd.store.recovery import forecast as forecasts
 
 ROUND_SECONDS = 840.0
-"""A command waits a minute longer."""
+"""The time limit of one forecast run. A command waits a minute longer."""
 SAVING_SECONDS = 240.0
-"""A node that hangs while its settings are saved must not use up the round."""
+"""The time limit for configuration backups, so that a node that hangs does not use up the run."""
 PAUSE_SECONDS = 180.0
-"""After a power cut, the guests and the NAS need this time to start."""
+"""The pause before a forecast run. After a power cut, the guests and the NAS need this time to start."""
 CURRENT_FOR = timedelta(hours=30)
 
 FORECAST = BackgroundJob(
@@ -59,6 +59,8 @@ FORECAST = BackgroundJob(
 
 @define(kw_only=True, eq=False)
 class Forecasts:
+    """Schedules and runs the recovery forecast, and serves its last result."""
+
     fleet: Fleet
     watch: NodeWatch
     snapshots: DailyConfigBackups
@@ -66,67 +68,97 @@ class Forecasts:
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _asked: int = field(init=False, default=0)
     _answered: int = field(init=False, default=0)
-    """So many had asked when the last complete round began."""
+    """The number of requests that had been made when the last complete run began."""
     _error: str = field(init=False, default="")
 
     def __attrs_post_init__(self) -> None:
+        """Register the daily forecast as a background job."""
         is_wanted = Occasions(self.fleet.store).take
         daily = ScheduledJob(FORECAST, self._attempt, self._subjects, self._deferral, is_wanted)
         self.fleet.background_jobs.add(evolve(daily, pause=PAUSE_SECONDS, is_awaited=self._is_just_connected))
 
     def current(self) -> list[NodeForecast]:
-        """The last result for each node, with the marks. It asks no other machine."""
+        """Return each node's last forecast, with the expendable marks applied and the reason if it is stale.
+
+        It queries no other machine.
+        """
         last, nodes, marks = self.fleet.store.read_cached(forecasts.everyone), self._nodes(), self.marks()
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
-        return [evolve(with_marks(one, marks), problem=self._why_stale(one, nodes)) for one in found]
+        return [
+            evolve(with_marks(forecast, marks), problem=self._why_stale(forecast, nodes))
+            for forecast in found
+        ]
 
     def gaps(self, current: Sequence[NodeForecast]) -> list[Gap]:
-        """Without those of a system that is dead or gone, because it is too late to close them."""
+        """Return the gaps in the cluster's recovery protection that these forecasts show.
+
+        Gaps of systems that are offline or were reinstalled since are left out, because it is too late to
+        close them.
+        """
         nodes = self.watch.reports()
-        past = {name for name, one in nodes.items() if one.health.status is Status.OFFLINE}
-        for one in current:
-            if (node := nodes.get(one.node.lower())) and node.host and _predates(one, node.host):
-                past.add(one.node)
-        return [one for one in gaps_of(current) if one.name == "unchecked" or not past.issuperset(one.nodes)]
+        past = {name for name, report in nodes.items() if report.health.status is Status.OFFLINE}
+        for forecast in current:
+            if (node := nodes.get(forecast.node.lower())) and node.host and _predates(forecast, node.host):
+                past.add(forecast.node)
+        return [gap for gap in gaps_of(current) if gap.name == "unchecked" or not past.issuperset(gap.nodes)]
 
     def marks(self) -> Sequence[Mark]:
+        """Return the marks with which the owner has declared guests or volumes expendable."""
         return self.fleet.store.read_cached(forecasts.record).marks
 
     async def check(self) -> None:
-        """Look now. `current` then shows what could not be seen. Raises `Conflict` and `StoreUnavailable`."""
+        """Run the forecast now, and record that as a run of its background job.
+
+        `current` then shows what could not be read. Raises `Conflict` and `StoreUnavailable`.
+        """
         began = now()
         await self.fleet.background_jobs.report(FORECAST, error=await self._attempt(), began=began)
 
     def _nodes(self) -> dict[str, NodeReport]:
-        """One that the cluster no longer lists only counts while an operation works on it."""
-        busy = {one.hostname for one in self.fleet.store.read_cached(operations.active)}
+        """Return the health reports of the nodes that the forecast covers, by name.
+
+        A node that the cluster does not list only counts while an operation works on it.
+        """
+        busy = {operation.hostname for operation in self.fleet.store.read_cached(operations.active)}
         found = self.watch.reports().items() if self.watch.monitor.can_check else ()
         return {
-            name: one for name, one in found if one.reading.contact is not Contact.UNLISTED or name in busy
+            name: report
+            for name, report in found
+            if report.reading.contact is not Contact.UNLISTED or name in busy
         }
 
     def _subjects(self) -> Sequence[str]:
-        has_hosts = self.watch.admin.key is not None and any(one.host for one in self._nodes().values())
+        """Return the background job's single, unnamed subject, or none without an SSH key and a host."""
+        has_hosts = self.watch.admin.key is not None and any(report.host for report in self._nodes().values())
         return ("",) if has_hosts else ()
 
     def _is_just_connected(self) -> bool:
-        """The nodes are imported one by one."""
+        """Whether the first forecast is awaited because all online nodes have just become hosts.
+
+        The nodes are imported one by one. It also requires that configuration backups are on.
+        """
         if not self.snapshots.is_on or self.fleet.store.read_cached(forecasts.everyone):
             return False
-        online = [one for one in self._nodes().values() if one.reading.contact is Contact.ONLINE]
+        online = [report for report in self._nodes().values() if report.reading.contact is Contact.ONLINE]
         since = now() - timedelta(seconds=PAUSE_SECONDS)
-        is_new = any(one.host and one.host.registered_at > since for one in online)
-        return is_new and all(one.host for one in online)
+        is_new = any(report.host and report.host.registered_at > since for report in online)
+        return is_new and all(report.host for report in online)
 
     def _deferral(self, subject: str) -> str:
+        """Return why the scheduled forecast should wait, or an empty string."""
         return self._refusal() or cluster_deferral(self.fleet.store, subject)
 
     def _refusal(self) -> str:
+        """Return why no forecast can run now (no cluster access, or a running operation), or ""."""
         if not self.watch.monitor.can_check:
             return "provd has no access to a cluster. Run `provd cluster connect` first"
         # An installation can wait for its machine for ever.
-        active = (one for one in self.fleet.store.read_cached(operations.active) if not one.paused)
-        if running := [one.id for one in active if abs(now() - one.started_at) < LONGEST_OPERATION]:
+        active = (
+            operation for operation in self.fleet.store.read_cached(operations.active) if not operation.paused
+        )
+        if running := [
+            operation.id for operation in active if abs(now() - operation.started_at) < LONGEST_OPERATION
+        ]:
             return (
                 f"operation {running[0]} is running. Check again when it has ended. "
                 "`provd recovery check --last` shows the last result"
@@ -134,6 +166,7 @@ class Forecasts:
         return ""
 
     def _obstacle(self, node: NodeReport) -> str:
+        """Return why this node cannot be checked (no host, no SSH key, offline or busy), or ""."""
         if node.host is None:
             return NO_HOST if node.reading.contact is Contact.ONLINE else AWAY
         if self.watch.admin.key is None:
@@ -141,6 +174,7 @@ class Forecasts:
         return node_deferral(self.fleet.store, node.name)
 
     def _why_stale(self, last: NodeForecast, nodes: Mapping[str, NodeReport]) -> str:
+        """Return why a node's last forecast is missing or out of date, or "" if it is current."""
         node = nodes.get(last.node.lower())
         if problem := (self._obstacle(node) if node else "it is not in the cluster") or last.problem:
             return problem
@@ -151,34 +185,41 @@ class Forecasts:
         if node and node.host and _predates(last, node.host):
             return f"its state changed to {node.host.state} after the last check"
         # The result has counted on the votes, the room and the replicas of the other nodes.
-        offline = (one for one in nodes.values() if one.health.status is Status.OFFLINE)
-        if gone := [one.name for one in offline if (one.reading.away_since or last.at) > last.at]:
+        offline = (report for report in nodes.values() if report.health.status is Status.OFFLINE)
+        if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
         read, name = self.fleet.store.read_cached, last.node.lower()
         before, seen = (
             read(forecasts.record).homes,
-            {it.vmid for it in guests_in([last]) if it.node == last.node},
+            {guest.vmid for guest in guests_in([last]) if guest.node == last.node},
         )
-        present = (one for one in read(known_guests.everyone) if one.node.lower() == name)
-        new = [one.label for one in present if before.get(one.vmid) != name and one.vmid not in seen]
+        present = (guest for guest in read(known_guests.everyone) if guest.node.lower() == name)
+        new = [guest.label for guest in present if before.get(guest.vmid) != name and guest.vmid not in seen]
         return f"{listed(new)} came there after the last check" if new else ""
 
     async def _attempt(self, _subject: str = "") -> str:
-        """All who ask during a round share the next one, because they may just have closed a gap."""
-        self._asked = turn = self._asked + 1
+        """Run the forecast, one run at a time, and return its error or an empty string.
+
+        All who ask during a run share the next one, because they may just have closed a gap.
+        """
+        self._asked = request = self._asked + 1
         async with self._looking:
-            if self._answered < turn:
+            if self._answered < request:
                 asked = self._asked
                 self._error, self._answered = await self._round(), asked
             return self._error
 
     async def _round(self) -> str:
-        """Returns why it was no success. An operation that begins meanwhile ends it."""
+        """Forecast all nodes once and store the results. Return why that failed, or an empty string.
+
+        Raises `Conflict` if it cannot run. An operation that begins meanwhile ends it that way.
+        """
         refusal, read = self._refusal(), self.fleet.store.read
         if refusal:
             raise Conflict(refusal)
 
         async def give_way() -> None:
+            """Cancel the run as soon as there is a reason to refuse it, such as a new operation."""
             nonlocal refusal
             while not (refusal := self._refusal()):
                 await self.fleet.change_signal.next().wait()
@@ -194,8 +235,10 @@ class Forecasts:
                     hosts = await self._prepare()
                     unread = await self.watch.servers.read_now() if hosts else ""
                     outline = read(homes), read(activity.bounds)[1]
-                    for one in await self.look(hosts) if hosts else ():
-                        found[one.node.lower()] = _without_servers(one, unread) if unread else one
+                    for forecast in await self.look(hosts) if hosts else ():
+                        found[forecast.node.lower()] = (
+                            _with_servers_unread(forecast, unread) if unread else forecast
+                        )
                     failure = "the last check had to leave it out"
                 except (OutsideFailed, StoreError) as exc:
                     failure = str(exc)
@@ -208,19 +251,28 @@ class Forecasts:
             name: found.get(name) or NodeForecast(node=name, at=now(), problem=failure) for name in nodes
         }
         await self.fleet.change(partial(keep, list(results.values()), *outline))
-        failed = [one for name, one in results.items() if one.problem and not self._is_explained(nodes[name])]
+        failed = [
+            forecast
+            for name, forecast in results.items()
+            if forecast.problem and not self._is_explained(nodes[name])
+        ]
         if failed:
             return f"{failed[0].node}: {failed[0].problem}"
-        return "" if any(one.scenarios for one in found.values()) else "no node could be checked"
+        return "" if any(forecast.scenarios for forecast in found.values()) else "no node could be checked"
 
     def _is_explained(self, node: NodeReport) -> bool:
-        """A node that is offline or refuses SSH is a concern of its own."""
+        """Whether a missing forecast of this node has a known cause, and so is no failure of the job.
+
+        A node that is offline or refuses SSH has an alert of its own.
+        """
         return bool(self._obstacle(node)) or (node.health.status is Status.UNKNOWN and node.health.is_trouble)
 
     async def _prepare(self) -> list[Host]:
-        """Bring up to date what the plans rely on. Returns the nodes that can be checked."""
+        """Refresh the node health and the configuration backups, and return the hosts that can be checked."""
         await self.watch.look()
-        hosts = [one.host for one in self._nodes().values() if one.host and not self._obstacle(one)]
+        hosts = [
+            report.host for report in self._nodes().values() if report.host and not self._obstacle(report)
+        ]
         if hosts:
             await self.watch.monitor.look(is_routine=True)
             with trio.move_on_after(SAVING_SECONDS):
@@ -230,17 +282,23 @@ class Forecasts:
 
 
 def _predates(forecast: NodeForecast, host: Host) -> bool:
-    """A rebuild and a replacement change the state of a host. An update does not."""
+    """Whether the forecast is older than the last state change of an already registered host.
+
+    A rebuild and a replacement change the state of a host. An update does not.
+    """
     return host.registered_at < forecast.at < host.state_since <= now()
 
 
-def _without_servers(forecast: NodeForecast, why: str) -> NodeForecast:
-    """A storage counts as safe unless the record says that a guest serves it."""
+def _with_servers_unread(forecast: NodeForecast, why: str) -> NodeForecast:
+    """Add to each scenario the warning that the infrastructure guests could not be read completely.
+
+    A storage counts as safe unless the record says that a guest serves it.
+    """
     doubt = Effect(
         name="servers",
         severity=Severity.UNKNOWN,
         message=f"provd could not read all about the guests that are servers: {why.rstrip('.')}.",
         advice="Remove that cause, and check again. `provd cluster check` shows more.",
     )
-    scenarios = (evolve(one, stops=(*one.stops, doubt)) for one in forecast.scenarios)
+    scenarios = (evolve(scenario, stops=(*scenario.stops, doubt)) for scenario in forecast.scenarios)
     return evolve(forecast, scenarios=tuple(scenarios))

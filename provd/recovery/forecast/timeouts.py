@@ -15,14 +15,20 @@ MOST_WAITS = 3
 
 @frozen(eq=False)
 class StorageTimeouts:
-    """For one round. No other node gets a command that has failed slowly on several, and worked on none."""
+    """Runs the commands of one forecast, and stops sending those that keep hanging.
+
+    No further node gets a command that has failed slowly on several, and worked on none.
+    """
 
     run_on: RunOn
     _hung: defaultdict[str, set[str]] = Factory(lambda: defaultdict(set))
     _worked: set[str] = Factory(set)
 
     async def run(self, node: str, command: str) -> Completed:
-        """Raises `SshFailed` and `ClusterFailed`."""
+        """Run a command on a node, unless it has been slow on `MOST_WAITS` nodes and has never worked.
+
+        Raises `SshFailed` and `ClusterFailed`.
+        """
         if len(hung := self._hung[command]) >= MOST_WAITS and command not in self._worked:
             raise ClusterFailed(f"it was not asked, because {len(hung)} other nodes did not answer in time")
         began = trio.current_time()

@@ -1,4 +1,4 @@
-"""When the forecast is due before its day has passed."""
+"""Decides when the forecast runs earlier than its daily schedule."""
 
 from datetime import datetime, timedelta
 
@@ -14,7 +14,10 @@ from provd.store.guests import known_guests
 from provd.store.recovery import forecast
 
 FIRST_PAUSE = timedelta(minutes=10)
-"""Each early round within a day triples it, because a round wakes the disks with the backups."""
+"""The least pause before an early run.
+
+Each early run within a day triples it, because a run wakes the disks with the backups.
+"""
 DAY = timedelta(days=1)
 
 _CHANGES = (
@@ -27,13 +30,18 @@ _CHANGE_NOTHING = (Kind.INSPECTION, Kind.SELFTEST)
 
 @define(eq=False)
 class Occasions:
+    """Decides when to run the forecast early, and limits how often that happens."""
+
     store: Store
     _early: list[datetime] = field(init=False, factory=list)
 
     def take(self, _subject: str, record: Record) -> bool:
-        """Whether an early round begins now."""
+        """Whether to run the forecast early now, after a failure, a doubt or a change. A yes is counted.
+
+        Each early run within a day lengthens the pause before the next.
+        """
         at = now()
-        self._early = [one for one in self._early if abs(at - one) < DAY]
+        self._early = [began for began in self._early if abs(at - began) < DAY]
         if at - (record.tried_at or at) < FIRST_PAUSE * 3 ** len(self._early):
             return False
         if (
@@ -45,21 +53,27 @@ class Occasions:
         return is_wanted
 
     def _has_doubt(self, record: Record, at: datetime) -> bool:
+        """Whether to repeat the forecast because a skipped node is back or a suspected gap needs a check.
+
+        That is also so if there is no earlier result to compare with.
+        """
         known, last = (
             self.store.read_cached(forecast.record).known,
             self.store.read_cached(forecast.everyone),
         )
-        is_back = any(one.problem and not node_deferral(self.store, name) for name, one in last.items())
+        is_back = any(result.problem and not node_deferral(self.store, name) for name, result in last.items())
         return is_back or known is None or known.wants_confirmation(record.tried_at or at, at)
 
 
 def homes(db: Db) -> dict[int, str]:
-    return {one.vmid: one.node.lower() for one in known_guests.everyone(db)}
+    """Return the lower-case name of each known guest's node, by guest ID."""
+    return {guest.vmid: guest.node.lower() for guest in known_guests.everyone(db)}
 
 
 def _has_changed(db: Db) -> bool:
+    """Whether guests have come, gone or moved, or a relevant event was logged, since the last forecast."""
     last = forecast.record(db)
     return homes(db) != last.homes or any(
-        one.operation_id is None or operations.get(db, one.operation_id).kind not in _CHANGE_NOTHING
-        for one in activity.with_events(db, last.activity_id, _CHANGES, 100)
+        entry.operation_id is None or operations.get(db, entry.operation_id).kind not in _CHANGE_NOTHING
+        for entry in activity.with_events(db, last.activity_id, _CHANGES, 100)
     )

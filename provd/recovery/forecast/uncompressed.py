@@ -19,14 +19,20 @@ from provd.recovery.rescue.facts import RescueFacts
 
 @frozen(eq=False)
 class UncompressedRoom:
-    """The guests of one rescue share the free space, in the order in which they are asked for."""
+    """Tracks the space that the containers of one rescue would need without ZFS compression.
+
+    They share the free space in the order in which they are queried.
+    """
 
     probe: Probe
     facts: RescueFacts
     _taken: Counter[tuple[str, str]] = Factory(Counter)
 
     async def missing(self, guest: StoredGuest, row: PlannedGuest) -> MissingRoom | None:
-        """Return the room that the restored volumes lack where they leave ZFS."""
+        """Return the space that a container's restored volumes would lack once they leave ZFS compression.
+
+        None means that they fit or stay on ZFS. Their size is added to the space that is taken.
+        """
         defined = self.facts.storages
         datasets = {
             disk.key: source.dataset_of(disk.name)

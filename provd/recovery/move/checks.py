@@ -27,15 +27,17 @@ LEFT_BEHIND = ("settings", "backups", "keys", "shares", LEFT_OUT)
 
 
 def disks(facts: Facts) -> Check:
-    system = listed([one.detailed for one in facts.disk_selection.chosen]) or "its system disk"
+    """Report that a move erases nothing, and warn if there are data disks, which provd does not copy."""
+    system = listed([disk.detailed for disk in facts.disk_selection.chosen]) or "its system disk"
     message = f"provd erases nothing. The new system does without {system}."
-    if data := [one.detailed for one in facts.disks or () if one.contents and not one.system]:
+    if data := [disk.detailed for disk in facts.disks or () if disk.contents and not disk.system]:
         message += f" provd neither copies nor backs up what is on {listed(data, 12)}."
         return warning("disks", message, advice="For another machine, move those disks to it.")
     return ok("disks", message)
 
 
 def others(facts: Facts) -> Check | None:
+    """Block the move if other nodes are offline, since the replacement needs them. Otherwise return None."""
     if facts.rest is None or not facts.rest.offline:
         return None
     message = f"The replacement needs all other nodes, but these are offline: {listed(facts.rest.offline)}."
@@ -63,19 +65,24 @@ CHECKS = (
 
 
 def _can_begin(facts: Facts, earlier: Move | None, *, is_half_restored: bool) -> Check:
+    """Check that a move can begin: none is prepared yet, and the node runs and is fully restored."""
     name = facts.name
     if earlier is not None and facts.busy is None:
         advice = f"Go on with `provd host replace {name}`, or go back with `provd host move {name} --back`."
         return impossible("move", f"The move of {name} is already prepared.", advice=advice)
     if facts.still_member:
         return cluster.reached(facts)
-    if not (member := running_member(facts)).blocks and is_half_restored:
+    if not (check := running_member(facts)).blocks and is_half_restored:
         advice = f"See `provd host unfinished {name}`, and repair or dismiss those steps."
         return impossible("move", f"{name} has not got all its saved settings back yet.", advice=advice)
-    return member
+    return check
 
 
 def _left_behind(check: Check, *, is_accepted: bool) -> Check:
+    """Reword a check about data that stays on the old disk, and make it a warning if that is accepted.
+
+    Other checks are returned unchanged.
+    """
     if check.name not in LEFT_BEHIND or check.result not in (Result.BLOCKED, Result.WARNING):
         return check
     check = evolve(check, message=f"Without the old disk: {check.message}")
@@ -88,18 +95,18 @@ def _left_behind(check: Check, *, is_accepted: bool) -> Check:
 def run_move_checks(
     facts: Facts, earlier: Move | None, *, is_half_restored: bool, leave_behind: bool
 ) -> PreflightReport:
-    """None of them can be forced."""
-    found = [_can_begin(facts, earlier, is_half_restored=is_half_restored)]
-    if not found[0].blocks:
-        found += [
+    """Run the checks for moving a node, and return their report. No blocker can be overridden."""
+    checks = [_can_begin(facts, earlier, is_half_restored=is_half_restored)]
+    if not checks[0].blocks:
+        checks += [
             *filter(None, (check(facts) for check in CHECKS)),
             *conditions.check(facts.stop_request, facts),
         ]
-    found = [_left_behind(one, is_accepted=leave_behind) for one in found]
+    checks = [_left_behind(check, is_accepted=leave_behind) for check in checks]
     return PreflightReport(
         host_id=facts.host.id,
         hostname=facts.name,
         at=facts.at,
-        checks=tuple(evolve(one, final=one.blocks, needs_consent=False) for one in found),
+        checks=tuple(evolve(check, final=check.blocks, needs_consent=False) for check in checks),
         participle="moved",
     )

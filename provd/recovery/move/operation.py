@@ -24,6 +24,7 @@ from provd.updates.steps import prepare
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
+    """Record the node's departure and safeguards when a move starts, and begin its configuration backup."""
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
@@ -33,6 +34,7 @@ def _start(
 
 
 def _record(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    """Record on success an unfinished step that tells the owner how to complete the move."""
     unfinished_steps.put(change.db, host.id, moves.WAITS, " ".join(next_steps(host.hostname)))
 
 

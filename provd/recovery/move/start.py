@@ -1,4 +1,4 @@
-"""Checks the request to move a running node, and starts its preparation. See `kinds/move.py`."""
+"""Checks the request to move a running node, and starts its preparation. See `operation.py`."""
 
 from attrs import evolve, frozen
 
@@ -32,11 +32,14 @@ class MoveRequest:
 
 @frozen(eq=False)
 class MoveStarter:
+    """Checks and starts the preparation of a node's move to new hardware."""
+
     store: Store
     preflight: Preflight
     operations: Operations
 
     async def check(self, host_id: HostId, request: MoveRequest) -> tuple[PreflightReport, Facts]:
+        """Run the checks of a move without starting it, and return the report with the facts behind it."""
         facts = await self.preflight.collect(
             host_id,
             drain=True,
@@ -55,7 +58,10 @@ class MoveStarter:
         return report, facts
 
     async def start(self, host_id: HostId, request: MoveRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, and `Conflict` if the host is busy."""
+        """Run the checks, and start the operation that prepares the move.
+
+        Raises `BlockedByChecks`, and `Conflict` if the host is busy.
+        """
         report, facts = await self.check(host_id, request)
         report.raise_if_blocked()
         options = options_of(RebuildRequest(), report, facts)

@@ -25,6 +25,8 @@ from provd.updates.steps.prepare import READY_SECONDS
 
 
 async def _save(context: Context) -> None:
+    """Wait until the node is ok to stop, and save its final configuration backup."""
+
     async def save() -> None:
         await save_last_state(context)
 
@@ -32,6 +34,7 @@ async def _save(context: Context) -> None:
 
 
 async def _switch_off(context: Context) -> None:
+    """Shut the node down once its guests are off, wait until it is off, and restore quorum if needed."""
     if await old_system_runs(context) or not _was_asked(context):
         await require_guests_off(context)
         cluster = await context.services.admin.cluster(None, avoid=context.avoided_node)
@@ -45,10 +48,12 @@ async def _switch_off(context: Context) -> None:
 
 
 def _was_asked(context: Context) -> bool:
+    """Whether this operation has already logged its shutdown command to the node."""
     return context.store.read(lambda db: activity.has_in(db, context.operation.id, [Event.MOVE_SHUTS_DOWN]))
 
 
 async def _until_off(context: Context) -> None:
+    """Wait until the node is off. Raises `DeadlinePassed` after `OFF_SECONDS`."""
     with trio.move_on_after(OFF_SECONDS):
         pauses = Pauses(WATCH_SECONDS)
         while not await _is_off(context):
@@ -58,6 +63,7 @@ async def _until_off(context: Context) -> None:
 
 
 async def _is_off(context: Context) -> bool:
+    """Whether the node has stopped answering, and the other nodes, if there are any, list it as offline."""
     if (await context.services[OldMachines].look(context.host)).answers:
         return False
     if not context.avoided_node:
@@ -68,7 +74,7 @@ async def _is_off(context: Context) -> bool:
 
 
 def way_on(context: Context) -> Iterator[str]:
-    """After a failure or a cancellation."""
+    """Yield advice on starting the node again if a failed or cancelled move may have shut it down."""
     if _was_asked(context):
         yield f"If {context.node} is off, start it from its old disk. Repair it if steps are unfinished."
 

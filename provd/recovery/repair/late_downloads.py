@@ -36,20 +36,24 @@ DOWNLOADS = BackgroundJob(
 
 @frozen(eq=False)
 class LateDownloads:
+    """The background job that repairs nodes which were installed offline, once they are online again."""
+
     fleet: Fleet
     admin: ClusterAdmin
     operations: Operations
 
     @property
     def scheduled_job(self) -> ScheduledJob:
+        """Return the job that checks each waiting node for a reachable package repository."""
         store = self.fleet.store
         subjects = partial(store.read_cached, _waiting)
         return ScheduledJob(
-            DOWNLOADS, self._look, subjects, partial(host_deferral, store), pause=5, at_start=True
+            DOWNLOADS, self._repair_if_online, subjects, partial(host_deferral, store), pause=5, at_start=True
         )
 
-    async def _look(self, name: str) -> None:
-        spelled = {one.name.lower(): one.name for one in self.fleet.store.read(nodes.everyone)}
+    async def _repair_if_online(self, name: str) -> None:
+        """If the node reaches a package repository, start a repair of the steps that need downloads."""
+        spelled = {node.name.lower(): node.name for node in self.fleet.store.read(nodes.everyone)}
         ask = partial(self.admin.ask, spelled.get(name, name), seconds=uplink.REPOSITORY_SECONDS)
         if await uplink.reaches_repository(ask):
             options = RepairOptions(only=offline_install.NEED_PACKAGES)
@@ -57,18 +61,24 @@ class LateDownloads:
 
 
 def _waiting(db: Db) -> list[str]:
-    """Not after a cancellation, and not while the owner may switch the node off."""
+    """Return the names of the hosts whose unfinished downloads wait for the internet.
+
+    Hosts are left out after a cancellation, and during maintenance, when the owner may switch them off.
+    """
     found = hosts.some(db, unfinished_steps.hosts_failed_at(db, offline_install.AWAIT.name))
     return [
-        one.hostname
-        for one in found
-        if unfinished_steps.steps(db, one.id) & offline_install.DOWNLOADS
-        and not maintenance.is_on(db, one.id)
+        host.hostname
+        for host in found
+        if unfinished_steps.steps(db, host.id) & offline_install.DOWNLOADS
+        and not maintenance.is_on(db, host.id)
     ]
 
 
 def _end_wait(name: str, change: Change) -> Host:
-    """A repair that fails for another reason must not start again and again."""
+    """Resolve the host's wait for the internet, and return the host. Raises `Conflict` if it does not wait.
+
+    This keeps a repair that fails for another reason from starting again and again.
+    """
     if name not in _waiting(change.db):
         raise Conflict(f"{name} no longer waits for the internet")
     host = hosts.named(change.db, name)

@@ -23,6 +23,8 @@ from provd.store.host_changes import Change, Fleet
 
 @frozen(kw_only=True, eq=False)
 class ReadyMarker:
+    """Marks a failed host as ready when an operator reports that it works."""
+
     access: ClusterAccess
     fleet: Fleet
     registry: Registry
@@ -30,7 +32,11 @@ class ReadyMarker:
     survey: Callable[[], Awaitable[Survey]]
 
     async def mark(self, host_id: HostId, by: str) -> Host:
-        """Raises `Conflict` if it is not failed, or not online in the cluster although it belongs there."""
+        """Change a failed host's state to ready, and leave its remaining setup steps to a repair.
+
+        Raises `Conflict` if it is not failed, is busy, or is not online in the cluster although it belongs
+        there.
+        """
         must_be_failed(self.fleet.host(host_id))
         evidence = await self._evidence(self.fleet.host(host_id))
 
@@ -58,6 +64,11 @@ class ReadyMarker:
             inventory_outbox.put(change, self.inventory, host, operation)
 
     async def _evidence(self, host: Host) -> str:
+        """Check that the host is online in its cluster, and return a clause about that for the activity log.
+
+        The clause can also say that provd did not or could not check. Raises `Conflict` if the host is
+        offline or not listed.
+        """
         if not self.access.joins(host):
             return "provd did not check the host"
         try:
@@ -76,5 +87,6 @@ class ReadyMarker:
 
 
 def must_be_failed(host: Host) -> None:
+    """Raise `Conflict` unless the host is in the state `failed`."""
     if host.state is not State.FAILED:
         raise Conflict(f"{host.hostname} is {host.state}. Only a failed host can be marked as ready")

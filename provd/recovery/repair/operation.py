@@ -1,4 +1,4 @@
-"""Operations on a running member: one applies its whole profile again, one resolves its leftovers."""
+"""Two operations on a running node: one applies its profile again, one finishes its unfinished steps."""
 
 from collections.abc import Iterator
 
@@ -64,7 +64,7 @@ _STEPS = (
     offline_install.AWAIT,
 )
 REPAIRS = tuple(start_servers.with_servers(_STEPS, after=match_versions.MATCH_VERSIONS))
-"""The steps that can resolve a leftover on a running member, in order."""
+"""The steps that can resolve an unfinished step on a running node, in order."""
 
 _CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, match_versions.MATCH_VERSIONS)
 
@@ -75,21 +75,21 @@ NEEDS_KEY = (
 )
 
 
-def why_no_repair(access: ClusterAccess, host: Host, owed: frozenset[str]) -> str:
-    """Empty: a repair can start."""
-    if not any(step.name in owed for step in REPAIRS):
-        return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, owed)}"
+def why_no_repair(access: ClusterAccess, host: Host, unfinished: frozenset[str]) -> str:
+    """Return why no repair of these unfinished steps can start on the host, or an empty string if one can."""
+    if not any(step.name in unfinished for step in REPAIRS):
+        return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, unfinished)}"
     if host.state is State.FAILED:
         first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
         return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
     return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
 
 
-def _other_way(host: Host, owed: frozenset[str]) -> str:
+def _other_way(host: Host, unfinished: frozenset[str]) -> str:
     """Return the end of a refusal that says how to resolve these steps without a repair."""
-    if not owed:
+    if not unfinished:
         return ""
-    if step := next((step.name for step in _NEED_A_RESTART if step.name in owed), None):
+    if step := next((step.name for step in _NEED_A_RESTART if step.name in unfinished), None):
         return (
             f". Correct the cause, and run `provd host restart {host.hostname}`. "
             f"If an old kernel is pinned, run `provd host restart --unpin-kernel {host.hostname}` instead. "
@@ -101,6 +101,10 @@ def _other_way(host: Host, owed: frozenset[str]) -> str:
 def _start_profile(
     services: Services, change: Change, host: Host, operation: Operation, options: ProfileOptions
 ) -> None:
+    """Raise `Conflict` unless the profile can be applied: the host is ready, and provd can log in.
+
+    To apply only the repository, the profile must select `no-subscription`.
+    """
     if host.state is not State.READY:
         raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
     if not services.access.can_log_in(host):
@@ -115,6 +119,7 @@ def _start_profile(
 def _start_repair(
     services: Services, change: Change, host: Host, operation: Operation, options: RepairOptions
 ) -> None:
+    """Log the start of a repair, or raise `Conflict` if the host cannot be repaired."""
     if reason := why_no_repair(services.access, host, unfinished_steps.steps(change.db, host.id)):
         raise Conflict(reason)
     message = f"repair started by {operation.started_by}"
@@ -122,20 +127,29 @@ def _start_repair(
 
 
 def _is_partial_repair(situation: Situation) -> bool:
+    """Whether the operation is a repair that is limited to certain steps."""
     return isinstance(situation.options, RepairOptions) and situation.options.only is not None
 
 
 def _is_only_repository(situation: Situation) -> bool:
+    """Whether the operation applies only the package repository of the profile."""
     return isinstance(situation.options, ProfileOptions) and situation.options.only_repository
 
 
 def _if_unfinished(step: Step) -> Step:
+    """Return a copy of the step that runs only if it is unfinished on the host.
+
+    The reboot check also runs for unfinished steps that affect booting, and the wait for the internet also
+    runs in a partial repair.
+    """
     if step in start_servers.STEPS:
         return evolve(step, when=start_servers.has_unfinished_servers)
     if step is offline_install.AWAIT:  # The internet can fail again during the repair that has waited for it.
-        return evolve(step, when=lambda it: step.name in it.owed or _is_partial_repair(it))
+        return evolve(
+            step, when=lambda situation: step.name in situation.owed or _is_partial_repair(situation)
+        )
     causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
-    return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
+    return evolve(step, when=lambda situation: any(cause.name in situation.owed for cause in causes))
 
 
 def _repair_steps() -> Iterator[Step]:
@@ -147,14 +161,15 @@ def _repair_steps() -> Iterator[Step]:
         yield _if_unfinished(step)
 
 
-def _if_whole(step: Step) -> Step:
-    return evolve(step, when=lambda it: step.when(it) and not _is_only_repository(it))
+def _unless_only_repository(step: Step) -> Step:
+    """Return a copy of the step that is skipped when only the profile's repository is applied."""
+    return evolve(step, when=lambda situation: step.when(situation) and not _is_only_repository(situation))
 
 
 _APPLY = (
     set_up.LOG_IN,
     evolve(set_up.FREE_REPOSITORY, when=_is_only_repository),
-    *map(_if_whole, (*SET_UP, set_up.CHECK_RESTART)),
+    *map(_unless_only_repository, (*SET_UP, set_up.CHECK_RESTART)),
 )
 
 PROFILE = Definition(

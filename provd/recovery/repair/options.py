@@ -8,9 +8,10 @@ from provd.domain.operations import OperationOptions
 @frozen(kw_only=True)
 class RepairOptions(OperationOptions):
     only: frozenset[str] | None = None
-    """The unfinished steps that it repairs. None means all."""
+    """The unfinished steps to repair. None means all."""
 
     def steps_to_finish(self, unfinished: frozenset[str]) -> frozenset[str]:
+        """Return those of the unfinished steps that this repair covers."""
         return unfinished if self.only is None else unfinished & self.only
 
 

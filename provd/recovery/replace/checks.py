@@ -1,4 +1,4 @@
-"""Whether a dead member can be replaced. The checks of a rebuild say whether its successor can join."""
+"""Checks whether a dead node can be replaced. Those of a rebuild say whether the new system can join."""
 
 from collections.abc import Sequence
 
@@ -37,12 +37,16 @@ from provd.recovery.replace.lost_settings import as_sentence
 QUORUM = "quorum"
 
 _RUNNING_NODE = frozenset({"disks", "settings", protected_volumes.NAME})
-"""These checks of a rebuild need a member that runs."""
+"""The checks of a rebuild that need a running node."""
 
 
 def old_system(facts: ReplacementFacts) -> Check | None:
+    """Check that the node's old system is off: it is offline, silent, and confirmed or reported as off.
+
+    Return None if no node is left and the check `last node` asks for the confirmation instead.
+    """
     if facts.last_node is not None and not facts.declared_off and not facts.life.answers:
-        return None  # The check `last node` asks for the word.
+        return None  # The check `last node` asks for the confirmation.
     if facts.move is not None and facts.member is not None and facts.member.online:
         return impossible(OLD_SYSTEM, f"{facts.name} runs again.", advice=prepare_again(facts.name))
     if facts.newcomer.lookup.is_only_node(facts.name):
@@ -60,10 +64,14 @@ def old_system(facts: ReplacementFacts) -> Check | None:
 
 
 def move(facts: ReplacementFacts) -> Check | None:
+    """Warn that this replacement completes a prepared move, or return None if there is none to complete.
+
+    It blocks if the old system disk would be erased, or if the node has run since its guests' backups.
+    """
     if facts.move is None or facts.life.answers:
         return None
-    name, system = facts.name, [one for one in facts.old_disks if one.system]
-    if any(is_called(one, named) for one in system for named in facts.request.disks):
+    name, system = facts.name, [disk for disk in facts.old_disks if disk.system]
+    if any(is_called(disk, named) for disk in system for named in facts.request.disks):
         return impossible("move", "A move never erases the old system disk.", advice="Name the new disk.")
     if facts.move.has_run_again and facts.backed_up_guests:
         message = f"{name} has run since its guests were backed up, so they may have newer data."
@@ -74,6 +82,7 @@ def move(facts: ReplacementFacts) -> Check | None:
 
 
 def access(facts: ReplacementFacts) -> Check | None:
+    """Block the replacement unless provd knows the node's cluster and has an SSH key for it. Else None."""
     if facts.newcomer.still_member:
         return None  # The check `cluster` names the option that is in the way.
     if facts.survey is None:
@@ -91,24 +100,32 @@ def access(facts: ReplacementFacts) -> Check | None:
 
 
 def others(facts: ReplacementFacts) -> Check | None:
+    """Check that all old nodes are off, if no node of the cluster answers. Otherwise return None."""
     if (last := facts.last_node) is None:
         return None
     is_alone = len(last.files.nodes) == 1 and not last.revival.others
-    has_word = facts.declared_off if is_alone else facts.request.all_nodes_are_off
-    return last_node.others_are_off(last, facts.name, has_word=has_word)
+    is_confirmed = facts.declared_off if is_alone else facts.request.all_nodes_are_off
+    return last_node.others_are_off(last, facts.name, has_word=is_confirmed)
 
 
 def configuration(facts: ReplacementFacts) -> Check | None:
+    """Check the saved cluster configuration, if no node of the cluster answers. Otherwise return None."""
     return last_node.configuration(facts.last_node, facts.newcomer.at) if facts.last_node else None
 
 
 def quorum(facts: ReplacementFacts) -> Check | None:
+    """Check that the cluster has or can get quorum without the dead node. None if it is unreadable."""
     if facts.cluster is None:
         return None
     return has_quorum(facts.name, facts.cluster, may_lower=facts.request.lower_expected_votes)
 
 
 def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
+    """Check that the cluster has quorum without the node `name`.
+
+    If lowering the expected votes would give it quorum, the result is a warning with `may_lower`, and blocks
+    without.
+    """
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
     if _others_must_go(name, cluster):
         state = "has quorum only with votes that were set by hand" if cluster.quorate else "has no quorum"
@@ -134,6 +151,7 @@ def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
 
 
 def _missing(name: str, cluster: Cluster) -> str:
+    """Return the other offline nodes and an offline QDevice as a list in prose, or an empty string."""
     return listed([*cluster.without_node(name).offline, *([] if cluster.qdevice_online else ["the QDevice"])])
 
 
@@ -144,14 +162,17 @@ def _others_must_go(name: str, cluster: Cluster) -> bool:
 
 
 def _start_or_remove(name: str, cluster: Cluster) -> str:
-    """Each removal restores the configured votes, so the quorum may only last after the last one."""
+    """Return advice to bring the missing voters back, or else the commands that remove them.
+
+    Each removal restores the configured votes, so the quorum may only last after the last one.
+    """
     regain = regain_quorum_command(cluster)
-    removals = [f"pvecm delnode {one}" for one in cluster.offline]
+    removals = [f"pvecm delnode {node}" for node in cluster.offline]
     afterwards = "one node after the other"
     if cluster.qdevice_votes:
         removals.append("pvecm qdevice remove")
         afterwards = "each dead node. Without a new QDevice, two nodes lose their quorum if either one fails"
-    steps = (f"`{regain}` and `{one}`" for one in removals)
+    steps = (f"`{regain}` and `{removal}`" for removal in removals)
     return (
         f"Bring {_missing(name, cluster)} back. {MAY_STAY_OFF}. If the votes cannot come back, read "
         "`provd manual replace`, and switch all offline nodes off: their old systems must never "
@@ -164,6 +185,10 @@ def _start_or_remove(name: str, cluster: Cluster) -> str:
 
 
 def new_key(facts: ReplacementFacts) -> Check | None:
+    """Check that every other node is online to get the new corosync key, and warn if there is a QDevice.
+
+    Return None if the cluster is unreadable, or if other nodes must be removed first.
+    """
     if facts.cluster is None or _others_must_go(facts.name, facts.cluster):
         return None
     if offline := listed(
@@ -186,6 +211,10 @@ def new_key(facts: ReplacementFacts) -> Check | None:
 
 
 def snapshot(facts: ReplacementFacts) -> Check:
+    """Check the configuration backup that the node gets back.
+
+    It blocks if there is no readable one, and warns if it is incomplete, outdated or not the newest.
+    """
     if facts.snapshot is None or facts.old is None:
         problem = f"cannot be read: {facts.unread}" if facts.unread else "are missing"
         return blocked(
@@ -227,7 +256,10 @@ def snapshot(facts: ReplacementFacts) -> Check:
 
 
 def settings(facts: ReplacementFacts) -> Check | None:
-    """It never blocks, because what the snapshot lacks has died with the member."""
+    """Warn of settings and data that the configuration backup does not restore. None if that is unknown.
+
+    It never blocks, because what the backup lacks has died with the node.
+    """
     lists = facts.newcomer.restoration.forecast
     if lists is None:
         return None
@@ -241,6 +273,10 @@ def settings(facts: ReplacementFacts) -> Check | None:
 
 
 def cards(facts: ReplacementFacts) -> Check | None:
+    """Check that the NICs of another machine take the names that the node's old network uses.
+
+    Return None for the same machine, or without a configuration backup.
+    """
     if facts.candidate is None or facts.old is None:
         return None
     newcomer, seen = facts.newcomer, facts.candidate.inspected
@@ -251,7 +287,7 @@ def cards(facts: ReplacementFacts) -> Check | None:
         else "Inspect the machine first, or enter the addresses of its network cards."
     )
     configured = None if isinstance(newcomer.plan, str) or newcomer.onto else newcomer.plan.management_nic
-    ports = sorted(network.management_nics(facts.old) & {one.name for one in facts.old_cards})
+    ports = sorted(network.management_nics(facts.old) & {nic.name for nic in facts.old_cards})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
         if newcomer.onto is not None:
@@ -279,6 +315,11 @@ def cards(facts: ReplacementFacts) -> Check | None:
 
 
 def disks(facts: ReplacementFacts) -> Check | None:
+    """Check which disks the installation would erase.
+
+    It blocks if that is or could be an old data disk or the old system disk, or if a name is ambiguous.
+    Return None without an installation plan or image.
+    """
     selection, named = facts.disk_selection, facts.request.disks
     if isinstance(facts.newcomer.plan, str) or facts.newcomer.image is None:  # Their own checks block.
         return None
@@ -288,51 +329,65 @@ def disks(facts: ReplacementFacts) -> Check | None:
     if not named:
         return ok("disks", _blank_disks(selection, facts.new_disks))
     if data := [
-        one
-        for one in facts.old_disks
-        if one.contents and not one.system and any(is_called(one, name) for name in named)
+        disk
+        for disk in facts.old_disks
+        if disk.contents and not disk.system and any(is_called(disk, name) for name in named)
     ]:
-        message = f"This data disk of {facts.name} would be erased: {listed([one.detailed for one in data])}."
+        message = (
+            f"This data disk of {facts.name} would be erased: {listed([disk.detailed for disk in data])}."
+        )
         return blocked("disks", message, advice="Name the new system disk.")
     kinds = set() if selection.expects_list else set(map(family, named)) - {""}
-    if data := [one for one in facts.old_disks if not one.system and family(one.device) in kinds]:
-        message = f"After a change of disks, a kernel name can mean {listed([one.detailed for one in data])}."
+    if data := [disk for disk in facts.old_disks if not disk.system and family(disk.device) in kinds]:
+        message = (
+            f"After a change of disks, a kernel name can mean {listed([disk.detailed for disk in data])}."
+        )
         return blocked("disks", message, advice="Name the new system disk by its serial number.")
     try:
         chosen = resolve(named, facts.new_disks) if facts.new_disks is not None else ()
     except UnclearDisk as exc:
         return impossible(
-            "disks", f"{capitalized(str(exc))}.", listed([one.detailed for one in facts.new_disks or ()])
+            "disks", f"{capitalized(str(exc))}.", listed([disk.detailed for disk in facts.new_disks or ()])
         )
-    if any(is_called(one, name) for one in facts.old_disks if one.system for name in named):
+    if any(is_called(disk, name) for disk in facts.old_disks if disk.system for name in named):
         message = f"The old system disk of {facts.name} would be erased, with the guests that are on it."
         return blocked("disks", message, advice="If it still works, copy them first.")
-    if chosen and all(one.blank for one in chosen):
-        return ok("disks", f"{listed([one.detailed for one in chosen])} is blank, and gets the system.")
-    return warning("disks", f"{listed([one.detailed for one in chosen] or named)} will be erased.")
+    if chosen and all(disk.blank for disk in chosen):
+        return ok("disks", f"{listed([disk.detailed for disk in chosen])} is blank, and gets the system.")
+    return warning("disks", f"{listed([disk.detailed for disk in chosen] or named)} will be erased.")
 
 
 def copies(facts: ReplacementFacts) -> Check | None:
-    """By itself, a replacement only takes blank disks. A named one can be from the old machine."""
+    """Check whether a disk named for the installation may hold protected volumes or backups.
+
+    By itself, a replacement only takes blank disks. A named one can be from the old machine. Return None if
+    nothing is at risk.
+    """
 
     def may_have_data(name: str) -> bool:
-        if any(one.blank and is_called(one, name) for one in facts.new_disks or ()):
+        """Whether the disk with this name could be one of the old machine that holds data."""
+        if any(disk.blank and is_called(disk, name) for disk in facts.new_disks or ()):
             return False
         if form_of(name) in (Form.RULE, Form.KERNEL):  # It can mean another disk than on the old system.
             return True
-        return not facts.old_disks or any(one.contents and is_called(one, name) for one in facts.old_disks)
+        return not facts.old_disks or any(disk.contents and is_called(disk, name) for disk in facts.old_disks)
 
     if not any(map(may_have_data, facts.request.disks)):
         return None
     found = protected_volumes.copies_on(facts.name, facts.survey, facts.newcomer.away)
     # Whoever replaces a node gives up its system disk.
-    check = protected_volumes.erased([one for one in found if not (one.volume and one.volume.may_be_dead)])
+    check = protected_volumes.erased(
+        [copy for copy in found if not (copy.volume and copy.volume.may_be_dead)]
+    )
     keep = "To keep it, name a new disk by its serial number, or name none."
     return check and evolve(check, advice=f"{check.advice} {keep}")
 
 
 def plan(facts: ReplacementFacts) -> Check:
-    """The configured disk may be the dead one, so only the check `disks` says which one gets the system."""
+    """Run the rebuild's check of the installation plan, leaving the disk open unless the request names one.
+
+    The configured disk may be the dead one, so only the check `disks` says which one gets the system.
+    """
     newcomer = facts.newcomer
     if not isinstance(newcomer.plan, str) and not facts.request.disks:
         newcomer = evolve(newcomer, plan=evolve(newcomer.plan, disks=("chosen when it has booted",)))
@@ -340,6 +395,7 @@ def plan(facts: ReplacementFacts) -> Check:
 
 
 def _blank_disks(selection: DiskSelection, seen: Sequence[Disk] | None) -> str:
+    """Return a sentence that says which blank disks get the system, or that provd will ask."""
     if selection.spared is None:
         return "provd asks which disk to erase, because it cannot recognize all disks that may have data."
     if seen is not None:
@@ -347,21 +403,25 @@ def _blank_disks(selection: DiskSelection, seen: Sequence[Disk] | None) -> str:
             chosen = selection.targets(DiskList(tuple(seen)))
         except UnclearDisk as exc:
             return f"provd asks which disk to erase: {exc}."
-        return f"{listed([one.detailed for one in chosen])} is blank, and gets the system."
+        return f"{listed([disk.detailed for disk in chosen])} is blank, and gets the system."
     count = len(selection.names)
     wanted = "the only blank disk" if count == 1 else f"the only {count} blank disks"
     return f"provd installs on {wanted}. If that is not clear, it asks before it erases anything."
 
 
 def data_disks(facts: ReplacementFacts) -> Check | None:
-    data = [one for one in facts.old_disks if one.contents and not one.system]
+    """Check that the node's old data disks are in the new machine and were not installed over.
+
+    Return None if it had no data disks.
+    """
+    data = [disk for disk in facts.old_disks if disk.contents and not disk.system]
     if not data:
         return None
     onto = facts.newcomer.onto
     if onto is not None and (erased := overwritten_disks(data, facts.old_disks, onto.disks)):
         return blocked(
             "data disks",
-            f"Proxmox VE was installed over these data disks: {listed([one.detailed for one in erased])}.",
+            f"Proxmox VE was installed over these data disks: {listed([disk.detailed for disk in erased])}.",
             advice="If you need their data and have no backup, switch the machine off now: each write can "
             "destroy more of it. Otherwise override this check.",
         )
@@ -369,42 +429,50 @@ def data_disks(facts: ReplacementFacts) -> Check | None:
         if facts.backed_up_guests:
             return blocked(
                 "data disks",
-                f"The machine lacks {listed([one.detailed for one in missing])}. The guests that wait for "
+                f"The machine lacks {listed([disk.detailed for disk in missing])}. The guests that wait for "
                 f"{facts.name} may have their final backups or volumes there.",
                 advice=f"Connect those disks{'' if onto else ', and inspect it again'}. Override this check "
                 "only if no guest needs them.",
             )
         if onto is not None:
-            message = f"These data disks are not in the machine: {listed([one.detailed for one in missing])}."
+            message = (
+                f"These data disks are not in the machine: {listed([disk.detailed for disk in missing])}."
+            )
             return warning("data disks", message, advice="If you have unplugged them, connect them first.")
-        message = f"The new machine does not have {listed([one.detailed for one in missing])}."
+        message = f"The new machine does not have {listed([disk.detailed for disk in missing])}."
         return warning("data disks", message, advice="Move them to it, and inspect it again.")
-    described = listed([one.detailed for one in data])
-    if facts.new_disks is None or not all(stable_name(one, facts.old_disks) for one in data):
+    described = listed([disk.detailed for disk in data])
+    if facts.new_disks is None or not all(stable_name(disk, facts.old_disks) for disk in data):
         return warning("data disks", f"These disks are used again if they are in the machine: {described}.")
     return ok("data disks", f"These disks are used again: {described}.")
 
 
 def ha(facts: ReplacementFacts) -> Check | None:
-    survey, member = facts.survey, facts.member
-    if not isinstance(survey, Survey) or (member is not None and member.online):
+    """Check the dead node's HA services: block while HA is still recovering them.
+
+    Warn if HA could start them on the new system as soon as it joins. Return None if there is nothing to
+    report.
+    """
+    survey, node = facts.survey, facts.member
+    if not isinstance(survey, Survey) or (node is not None and node.online):
         return None
-    if survey.ha_services is None and member is not None:
+    if survey.ha_services is None and node is not None:
         return facts.newcomer.unreadable("ha", "provd could not read the HA services.", "ha_services")
-    own = [one for one in survey.ha_services or () if one.node.lower() == facts.name.lower()]
-    waiting = listed([str(one) for one in own if one.state in ("started", "fence")])
-    homeless = listed([str(one) for one in own if one.state in ("recovery", "fence")])
-    starts = f"HA can start {homeless} on {facts.name} as soon as it joins, before provd has checked it."
-    if waiting and member is not None and survey.cluster is not None and survey.cluster.quorate:
-        message = f"HA has not recovered {waiting} yet. {starts if homeless else ''}".strip()
+    own = [service for service in survey.ha_services or () if service.node.lower() == facts.name.lower()]
+    waiting = listed([str(service) for service in own if service.state in ("started", "fence")])
+    unplaced = listed([str(service) for service in own if service.state in ("recovery", "fence")])
+    starts = f"HA can start {unplaced} on {facts.name} as soon as it joins, before provd has checked it."
+    if waiting and node is not None and survey.cluster is not None and survey.cluster.quorate:
+        message = f"HA has not recovered {waiting} yet. {starts if unplaced else ''}".strip()
         return blocked("ha", message, advice="That takes about three minutes. Check again then.")
-    if homeless:
+    if unplaced:
         advice = "To prevent that, run `ha-manager set SERVICE --state disabled` once it is in `recovery`."
         return warning("ha", starts, advice=advice)
     return None
 
 
 def ceph(facts: ReplacementFacts) -> Check | None:
+    """Ask for consent to restoring the node's Ceph services, which is untested. None without Ceph."""
     if not facts.ceph.release:
         return None
     message = (
@@ -415,6 +483,7 @@ def ceph(facts: ReplacementFacts) -> Check | None:
 
 
 def ceph_packages(facts: ReplacementFacts) -> Check | None:
+    """Check that the new system can get the Ceph packages that the node had. None without Ceph."""
     if not facts.ceph.release:
         return None
     risks = Risks(ceph_services=frozenset({"osd", *facts.ceph.daemons}), ceph_release=facts.ceph.release)
@@ -446,18 +515,19 @@ CHECKS = (
     ceph_packages,
 )
 INSTALLING = (disks, copies)
-JOINING = tuple(one for one in CHECKS if one not in INSTALLING)
+JOINING = tuple(check for check in CHECKS if check not in INSTALLING)
 
 
 def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
+    """Run the replacement's own checks and the rebuild checks that still apply, and return the report."""
     checks = JOINING if facts.newcomer.onto else CHECKS
     own = [result for check in checks if (result := check(facts)) is not None]
-    names = _RUNNING_NODE | {one.name for one in own}
+    names = _RUNNING_NODE | {check.name for check in own}
     if facts.candidate is not None:
         names |= {reachability.UPLINK}  # The check `cards` has the same rule for another machine.
     if facts.cluster is not None and _others_must_go(facts.name, facts.cluster):
         names |= {"joining"}  # The check `quorum` has the whole way out.
-    inherited = [one for one in run_checks(facts.newcomer).checks if one.name not in names]
+    inherited = [check for check in run_checks(facts.newcomer).checks if check.name not in names]
     return PreflightReport(
         host_id=facts.host.id,
         hostname=facts.name,

@@ -1,4 +1,7 @@
-"""Collects the facts for a replacement. What a rebuild reads from the member comes from its snapshot."""
+"""Collects the facts for a replacement.
+
+What a rebuild reads from the running node comes from its configuration backup.
+"""
 
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -46,6 +49,8 @@ from provd.store.recovery import move as moves
 
 @frozen(kw_only=True, eq=False)
 class ReplacementReader:
+    """Reads everything that the checks of a replacement need."""
+
     config: Config
     preflight: Preflight
     old_system: SystemReader
@@ -53,41 +58,55 @@ class ReplacementReader:
     onto: ManualInstallReader
 
     async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
-        """Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use."""
-        found = await self._with_guests(await self._of_node(host_id, request))
-        if isinstance(found.guests, str):
-            return found
-        seen = self.old_system.store.read(forecast.everyone).values()
-        fates = [
-            fate
-            if fate.guest.vmid in found.backed_up_guests
-            else with_last_forecast(fate, seen, found.newcomer.at)
-            for fate in found.guests
-        ]
-        return evolve(found, guests=fates)
+        """Read the facts for replacing a host, including its guests and what the last forecast saw of them.
 
-    async def _with_guests(self, found: ReplacementFacts) -> ReplacementFacts:
-        if not isinstance(found.survey, Survey) or (found.member is not None and found.member.online):
-            return found
-        former = found.snapshot.facts.guests if found.snapshot is not None else ()
-        run, view = partial(run_on, self.old_system.admin), ClusterView.of(found.survey)
+        Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use.
+        """
+        facts = await self._with_guests(await self._of_node(host_id, request))
+        if isinstance(facts.guests, str):
+            return facts
+        seen = self.old_system.store.read(forecast.everyone).values()
+        recoveries = [
+            recovery
+            if recovery.guest.vmid in facts.backed_up_guests
+            else with_last_forecast(recovery, seen, facts.newcomer.at)
+            for recovery in facts.guests
+        ]
+        return evolve(facts, guests=recoveries)
+
+    async def _with_guests(self, facts: ReplacementFacts) -> ReplacementFacts:
+        """Add the recovery options of the dead node's guests to the facts, or why they could not be read.
+
+        The facts stay as they are if the cluster does not answer or the node is online.
+        """
+        if not isinstance(facts.survey, Survey) or (facts.member is not None and facts.member.online):
+            return facts
+        former = facts.snapshot.facts.guests if facts.snapshot is not None else ()
+        run, view = partial(run_on, self.old_system.admin), ClusterView.of(facts.survey)
         view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
-            fates = await read_recoveries(
-                run, view, found.node, former, dead=_old_node(found), backed_up_guests=found.backed_up_guests
+            recoveries = await read_recoveries(
+                run, view, facts.node, former, dead=_old_node(facts), backed_up_guests=facts.backed_up_guests
             )
-            return evolve(found, guests=fates)
+            return evolve(facts, guests=recoveries)
         except ClusterFailed as exc:
-            return evolve(found, guests=str(exc))
+            return evolve(facts, guests=str(exc))
 
     async def foresee(self, host_id: HostId, assumed: Survey | str) -> ReplacementFacts:
-        """For a node that still runs, without its guests. An operation never starts from these facts."""
+        """Return the facts that a replacement of a running node would have in the `assumed` cluster state.
+
+        They are for the forecast, and leave out its guests. An operation never starts from them.
+        """
         request = ReplaceRequest(old_system_is_off=True, all_nodes_are_off=True, lower_expected_votes=True)
         return await self._of_node(host_id, request, assumed)
 
     async def _of_node(
         self, host_id: HostId, request: ReplaceRequest, assumed: Survey | str | None = None
     ) -> ReplacementFacts:
+        """Read the replacement facts about the node itself: configuration backup, new machine and cluster.
+
+        With `assumed`, that state takes the place of the real cluster, and the old system is not probed.
+        """
         read = self.old_system.store.read
         host = read(lambda db: hosts.get(db, host_id))
         _check_request(host, request)
@@ -96,11 +115,11 @@ class ReplacementReader:
             request = evolve(request, old_system_is_off=True, lower_expected_votes=True)
         if read(partial(node_machines.is_member, host=host)):
             host = evolve(host, options=as_member(host.options))
-        snapshot, old, unread = await _open(
+        backup, old, unread = await _open(
             self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
         )
         dated = read(lambda db: config_backup.dated_history(db, host_id))
-        times = {one.id: at for at, one in dated}
+        times = {saved.id: at for at, saved in dated}
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         if (target := await self.onto.read(request.onto) if request.onto else None) is None:
             candidate = read(lambda db: find_candidate(db, host, request.mac))
@@ -111,8 +130,8 @@ class ReplacementReader:
             facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
         else:
             facts = await self.preflight.foresee(host, assumed)
-        # The address is always set, because another card would get another one from DHCP.
-        choice = choose_address(host, old, snapshot, facts.member)
+        # The address is always set, because another NIC would get another one from DHCP.
+        choice = choose_address(host, old, backup, facts.member)
         new_host = self._new_host(choice.given_to(host), request, old)
         if target is not None:
             target = self.onto.for_host(target, new_host)
@@ -120,11 +139,11 @@ class ReplacementReader:
         newcomer = self._as_newcomer(evolve(facts, address_choice=choice), new_host, candidate, request)
         if target is not None:
             newcomer = newcomer.taking(target)
-        if snapshot is not None and old is not None:
+        if backup is not None and old is not None:
             macs = {name: str(mac) for name, mac in cards.items()}
-            restore = request.restore or (snapshot.facts.restore if snapshot.pinned else Restore.EVERYTHING)
+            restore = request.restore or (backup.facts.restore if backup.pinned else Restore.EVERYTHING)
             mapped = old if candidate is None else network.with_nics(old, macs)
-            links = facts.member.links if facts.member is not None else snapshot.facts.membership.links
+            links = facts.member.links if facts.member is not None else backup.facts.membership.links
             plan = evolve(self.old_system.plan(new_host, mapped, restore, archive_room=0), is_saved=True)
             restoration = Restoration(
                 restore=restore,
@@ -144,9 +163,9 @@ class ReplacementReader:
             life=SignsOfLife()
             if assumed
             else await self.old_machines.look(host, target.system if target else None),
-            snapshot=snapshot,
-            current_at=times.get(snapshot.id, snapshot.taken_at) if snapshot is not None else None,
-            newest=next((one for _, one in dated if one.is_regular), None),
+            snapshot=backup,
+            current_at=times.get(backup.id, backup.taken_at) if backup is not None else None,
+            newest=next((saved for _, saved in dated if saved.is_regular), None),
             old=old,
             unread=unread,
             candidate=candidate,
@@ -161,7 +180,11 @@ class ReplacementReader:
         return found
 
     async def _as_last_node(self, facts: ReplacementFacts) -> ReplacementFacts:
-        """The checks of a rebuild then see the first host of a new cluster."""
+        """Adapt the facts to a cluster in which no node answers, using its saved configuration.
+
+        The checks of a rebuild then see the first host of a new cluster. Without such a configuration, the
+        facts stay as they are.
+        """
         request, newcomer = facts.request, facts.newcomer
         newest = self.old_system.store.read(lambda db: _snapshots(db, facts.host, None))[0]
         chosen = request.snapshot if request.snapshot != newest.id else None
@@ -185,6 +208,10 @@ class ReplacementReader:
         )
 
     def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
+        """Return the host as it will be after the replacement, with the requested MAC, server type and disks.
+
+        Raises `Invalid` for an unknown server type.
+        """
         known = self.old_system.profiles.server_types.current
         if request.server_type is not None and request.server_type not in known:
             raise Invalid(f"must be one of {', '.join(known)}", "server_type")
@@ -200,6 +227,7 @@ class ReplacementReader:
     def _as_newcomer(
         self, facts: Facts, host: Host, candidate: Candidate | None, request: ReplaceRequest
     ) -> Facts:
+        """Adapt the facts so that the rebuild checks see a new machine join a cluster without the node."""
         server_types, survey = self.old_system.profiles.server_types, facts.survey
         if isinstance(survey, Survey) and survey.cluster is not None:
             rest = survey.cluster.without_node(host.hostname)
@@ -223,25 +251,29 @@ class ReplacementReader:
         )
         if candidate is None:
             return facts
-        members = self.old_system.store.read(node_machines.everyone)
-        found = recognize(members, host.hostname, host.mac, candidate.inspected or candidate.label, ())
+        machines = self.old_system.store.read(node_machines.everyone)
+        found = recognize(machines, host.hostname, host.mac, candidate.inspected or candidate.label, ())
         spare = candidate.spare.hostname if candidate.spare is not None else None
         return evolve(
             facts,
             host=evolve(host, memory_mib=candidate.memory_mib),
             hardware=None,  # The live system does not know the names that the installer gives the cards.
             lookup=evolve(facts.lookup, found=found),
-            others=tuple(one for one in facts.others if one.hostname != spare),
+            others=tuple(other for other in facts.others if other.hostname != spare),
             power=None,
         )
 
 
 def _old_node(facts: ReplacementFacts) -> DeadNode:
+    """Return what the search for guests needs to know of the dead node: settings, disks and addresses."""
     return DeadNode(facts.old, facts.new_disks, _addresses(facts.host, facts.member, facts.old))
 
 
 def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
-    """None: the same machine. Raises `Conflict` if the machine is a host that may be in use."""
+    """Return what provd knows of the replacement machine with this MAC, or None if it is the host's own.
+
+    Raises `Conflict` if the machine is a host that may be in use.
+    """
     if mac is None or mac == host.mac:
         return None
     spare = next(iter(hosts.find_by_mac(db, [mac])), None)
@@ -266,9 +298,13 @@ def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
 def _candidate_of(
     target: Target, host: Host, request: ReplaceRequest, old: Settings | None, db: Db
 ) -> Candidate | None:
-    """None: the old machine, with all cards that its network uses. Raises `Conflict`."""
+    """Describe the machine of a manual installation as a replacement candidate.
+
+    Return None if it is the old machine, with all NICs that its network uses. Raises `Conflict` if it is a
+    host in use.
+    """
     machine = target.system.machine
-    found = {one.mac: find_candidate(db, host, one.mac) for one in machine.links}
+    found = {link.mac: find_candidate(db, host, link.mac) for link in machine.links}
     saved = {name: Mac(mac) for mac, name in network.cards(old).items()} if old else {}
     used = [saved[name] for name in saved.keys() & network.used_nics(old)] if old else []
     is_other = compare(identities.get(db, host.id).known, machine) is Match.OTHER
@@ -281,26 +317,28 @@ def _candidate_of(
 def _cards(
     request: ReplaceRequest, candidate: Candidate | None, old: Settings | None, old_cards: Sequence[Link]
 ) -> Mapping[str, Mac]:
+    """Return the MAC address that takes each old NIC name: unchanged, as requested, or as provd proposes."""
     if candidate is None:
-        return {one.name: one.mac for one in old_cards}
+        return {nic.name: nic.mac for nic in old_cards}
     seen = candidate.inspected.links if candidate.inspected is not None else None
     if request.cards is not None:
         check_nic_mapping(request.cards, old_cards, seen)
         return request.cards
     if old is None:
         return {}
-    # The installer sets the address up on the boot card, so that takes the name that had the address.
+    # The installer sets the address up on the boot NIC, so that takes the name that had the address.
     used = network.used_nics(old)
     boot = Link(min(network.management_nics(old) & used or used, default=""), candidate.mac)
     return propose_nic_mapping(old_cards, used, seen or [boot], boot)
 
 
 def as_member(options: HostOptions) -> HostOptions:
-    """A replacement brings a node back into its cluster, so it drops the option `cluster: none`."""
+    """Return the host options without `cluster: none`, since a replacement rejoins the node's cluster."""
     return evolve(options, cluster=None) if options.cluster is Membership.NONE else options
 
 
 def _check_request(host: Host, request: ReplaceRequest) -> None:
+    """Raise `Invalid` if the request has fields that do not fit its case, or an unstable disk name."""
     if request.onto is not None:
         for field in ("mac", "serial", "disks"):
             if getattr(request, field):

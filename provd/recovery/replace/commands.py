@@ -7,8 +7,8 @@ from collections.abc import Iterable
 
 from provd.proxmox.ssh.shell import shell
 
-# On a member. A key is found by its content too, because its comment can be anything. Proxmox VE reuses the
-# TLS key in the directory of a node, and needs a certificate for each node that it lists.
+# Runs on a surviving node. A key is found by its content too, because its comment can be anything. Proxmox VE
+# reuses the TLS key in the directory of a node, and needs a certificate for each node that it lists.
 _REVOKE = """\
 pve="${PROVD_ROOT:-}/etc/pve" name="$1"
 keys="$pve/priv/authorized_keys"
@@ -25,9 +25,9 @@ grep -qi " name: $name\\$" "$pve/corosync.conf" || rm -f "$pve/nodes/$name"/pve-
 
 _ROOT_KEY = 'file="${PROVD_ROOT:-}/root/.ssh/id_rsa.pub"; [ ! -e "$file" ] || cut -d " " -f 2 "$file"'
 
-# On a member. `pveceph mon destroy` works only on the monitor's own node, and `create` refuses a name or an
-# address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm). Only the monitor map has
-# all addresses of a monitor, so that changes last.
+# Runs on a surviving node. `pveceph mon destroy` works only on the monitor's own node, and `create` refuses a
+# name or an address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm). Only the monitor
+# map has all addresses of a monitor, so that changes last.
 _FORGET_CEPH = r"""
 conf="${PROVD_ROOT:-}/etc/pve/ceph.conf"
 [ -e "$conf" ] || exit 0
@@ -63,15 +63,18 @@ done
 
 
 def revoke_command(node: str, root_keys: Iterable[str]) -> str:
-    """Make the root SSH keys and the TLS key of a dead node worthless. Without `node`, only `root_keys`."""
+    """Build the command that revokes the root SSH keys and the TLS key of a dead node.
+
+    With an empty `node`, it only revokes `root_keys`.
+    """
     return shell(_REVOKE, node, *root_keys)
 
 
 def root_key_command() -> str:
-    """Print the public SSH key of root, without type and comment."""
+    """Build the command that prints root's public SSH key, without type and comment."""
     return shell(_ROOT_KEY)
 
 
 def forget_ceph_command(daemons: Iterable[str]) -> str:
-    """Remove daemons like `mon.pve3` from Ceph. OSDs stay."""
+    """Build the command that removes daemons like `mon.pve3` from Ceph and ceph.conf. OSDs stay."""
     return shell(_FORGET_CEPH, *daemons)

@@ -1,7 +1,7 @@
 """Gives the cluster a new corosync key. A removed node that has the old one could still get back in.
 
-Corosync reads /etc/corosync/authkey when one member tells all to reload, and they switch together. A member
-with another file drops out then. So the files are exchanged only after each member has received the new one.
+Corosync reads /etc/corosync/authkey when one node tells all to reload, and they switch together. A node with
+another file drops out then. So the files are exchanged only after each node has received the new one.
 """
 
 import re
@@ -94,7 +94,11 @@ async def renew_key(
 
 
 async def _switch(sessions: Mapping[str, Session], reload: str) -> None:
-    """A cancellation waits, so that it does not leave the members with different files."""
+    """Put the received key in place on all nodes, reload corosync, and delete the old key.
+
+    If the exchange fails, it is reverted, and `KeyUnchanged` is raised. Other failures raise `ClusterFailed`.
+    A cancellation waits, so that it does not leave the nodes with different files.
+    """
     if problem := await _on_all(sessions, _EXCHANGE):
         message = f"the corosync key was not changed: {problem}"
         if left := await _on_all(sessions, _REVERT):
@@ -109,10 +113,11 @@ async def _switch(sessions: Mapping[str, Session], reload: str) -> None:
 
 
 async def _on_all(sessions: Mapping[str, Session], script: str) -> str:
-    """Returns the errors."""
+    """Run a script on all nodes at once, shielded from cancellation, and return their errors as one text."""
     problems = {name: f"{name} did not answer in time" for name in sessions}
 
     async def run(name: str) -> None:
+        """Run the script on one node, and record its error or clear its entry in `problems`."""
         try:
             await _run(name, sessions[name], script)
             del problems[name]
@@ -127,7 +132,7 @@ async def _on_all(sessions: Mapping[str, Session], script: str) -> str:
 
 
 async def read_conf(admin: ClusterAdmin, *, avoid: str) -> str:
-    """Raises `ClusterFailed`."""
+    """Return the text of corosync.conf from a node other than `avoid`. Raises `ClusterFailed`."""
     return (await admin.run(shell('cat "${PROVD_ROOT:-}/etc/corosync/corosync.conf"'), avoid=avoid)).stdout
 
 
@@ -139,7 +144,10 @@ async def uses_key(admin: ClusterAdmin, *, avoid: str) -> bool:
 
 
 async def catch_up(admin: ClusterAdmin, name: str) -> None:
-    """Give a member that was offline the key and the configuration. Raises `ClusterFailed`."""
+    """Copy the corosync key and configuration to a node that was offline, and restart its corosync.
+
+    Raises `ClusterFailed`.
+    """
     encoded = "\n".join((await admin.run(shell(_READ), avoid=name)).stdout.split())
     try:
         with trio.fail_after(PREPARE_SECONDS):
@@ -150,6 +158,7 @@ async def catch_up(admin: ClusterAdmin, name: str) -> None:
 
 
 async def _run(name: str, session: Session, script: str, stdin: bytes = b"") -> None:
+    """Run a shell script in a node's SSH session. Raises `ClusterFailed` with the node's name if it fails."""
     try:
         done = await session.run(shell(script), stdin)
     except SshFailed as exc:

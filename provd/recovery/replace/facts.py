@@ -70,11 +70,11 @@ class ReplaceRequest:
 
 @frozen(kw_only=True)
 class Candidate:
-    """The other machine."""
+    """The machine that takes the dead node's place, if it is not the same one."""
 
     mac: Mac
     label: Identity | None = None
-    """What it has reported at its network boot."""
+    """The identity that the machine has reported at its PXE boot."""
     inspected: Identity | None = None
     memory_mib: int | None = None
     spare: Host | None = None
@@ -83,70 +83,79 @@ class Candidate:
 
 @frozen(kw_only=True)
 class ReplacementFacts:
+    """Everything that the checks and the start of a replacement need to know."""
+
     request: ReplaceRequest
     host: Host
-    """As it is now."""
+    """The host as it is before the replacement."""
     survey: Survey | str | None
     """The cluster as it is now."""
     newcomer: Facts
-    """The host with its new machine, and the cluster without the dead member."""
+    """The facts for the rebuild checks: the host with its new machine, and the cluster without the node."""
     life: SignsOfLife
     snapshot: ConfigBackup | None
     current_at: datetime | None = None
-    """When the snapshot was saved, or last found unchanged."""
+    """When the configuration backup was saved, or last found unchanged."""
     newest: ConfigBackup | None = None
-    """The last regular one."""
+    """The last regular configuration backup."""
     old: Settings | None
-    """None: there is no snapshot, or `unread` says why not."""
+    """The contents of the configuration backup. None if there is none, or if `unread` says why not."""
     unread: str = ""
-    """With `old`: why a newer one was passed over."""
+    """Why a configuration backup could not be read. If `old` is set, it was a newer one."""
     candidate: Candidate | None
     old_cards: Sequence[Link]
     cards: Mapping[str, Mac]
-    """Those of the request, else the proposal."""
+    """The MAC address for each old NIC name: as requested, else as proposed."""
     guests: Sequence[GuestRecovery] | str
-    """Or why they are unknown."""
+    """The recovery options of the node's guests, or why they are unknown."""
     servers: Servers = Factory(Servers)
-    """As provd has recorded them."""
+    """The infrastructure guests, as provd has recorded them."""
     rescued: Mapping[int, RescuedGuest] = Factory(dict)
     backed_up_guests: Mapping[int, BackedUpGuest] = Factory(dict)
     """provd has shut these guests down, and brings them back unasked."""
     move: Move | None = None
-    """provd has switched the node off for this replacement."""
+    """The prepared move, if provd has switched the node off for this replacement."""
     last_node: LastNode | None = None
-    """The cluster does not respond, and provd has its configuration."""
+    """The saved cluster configuration, if the cluster does not respond and provd has one."""
 
     @property
     def name(self) -> str:
+        """Return the name of the host that is replaced."""
         return self.host.hostname
 
     @property
     def node(self) -> str:
-        """As the cluster spells it. Its guests are in the directory with this name."""
+        """Return the node's name as the cluster spells it. Its guests are in the directory with this name."""
         return self.member.name if self.member is not None else node_name(self.host, self.old)
 
     @property
     def declared_off(self) -> bool:
+        """Whether the owner has confirmed that the old system, or every old node, is off."""
         return self.request.old_system_is_off or self.request.all_nodes_are_off
 
     @property
     def cluster(self) -> Cluster | None:
+        """Return the current state of the cluster, or None if there is none or it does not answer."""
         return self.survey.cluster if isinstance(self.survey, Survey) else None
 
     @property
     def member(self) -> Node | None:
-        """None also if somebody has removed it already."""
+        """Return the node's entry in the cluster, or None if that is unreadable or does not list it."""
         return self.cluster.node(self.name) if self.cluster is not None else None
 
     @property
     def ceph(self) -> CephServices:
-        """What comes back. Without another node, Ceph has no monitor to join."""
+        """Return the Ceph services that the node gets back, according to its configuration backup.
+
+        There are none for the last node: without another node, Ceph has no monitor to join.
+        """
         if self.old is None or self.snapshot is None or self.last_node is not None:
             return CephServices()
         return self.old.ceph | self.snapshot.facts.ceph
 
     @property
     def outlook(self) -> GuestOutlook:
+        """Return the prediction of which guests this request brings back, and in which order."""
         return GuestOutlook(
             fates=() if isinstance(self.guests, str) else self.guests,
             record=self.servers,
@@ -158,11 +167,15 @@ class ReplacementFacts:
 
     @property
     def old_disks(self) -> Sequence[Disk]:
+        """Return the disks of the old machine, according to its configuration backup."""
         return disks_of(self.old)
 
     @property
     def new_disks(self) -> Sequence[Disk] | None:
-        """None: provd has not seen them."""
+        """Return the disks of the new machine, or None if provd has not seen them.
+
+        After a manual installation, its system disks are left out.
+        """
         if (onto := self.newcomer.onto) is not None:
             return onto.other_disks
         inspected = self.candidate.inspected if self.candidate is not None else None
@@ -170,8 +183,12 @@ class ReplacementFacts:
 
     @property
     def disk_selection(self) -> DiskSelection:
+        """Return the rule for choosing the installation disks: the named ones, else only blank ones.
+
+        It also lists the old disks that must be spared.
+        """
         old = self.old_disks if self.move is not None else ()
-        moved_from = tuple(filter(None, (stable_name(one, old) for one in old if one.system)))
+        moved_from = tuple(filter(None, (stable_name(disk, old) for disk in old if disk.system)))
         shown = evolve(self.newcomer.disk_selection, moved_from=moved_from)
         if self.request.disks:
             return self._sparing_unnamed(shown)
@@ -179,27 +196,37 @@ class ReplacementFacts:
             names=shown.names,
             expects_list=shown.expects_list,
             only_blank=True,
-            takes_blank=not any(one.system and one.usb for one in self.old_disks),
+            takes_blank=not any(disk.system and disk.usb for disk in self.old_disks),
             spared=self._spared(),
             moved_from=moved_from,
         )
 
     def _sparing_unnamed(self, shown: DiskSelection) -> DiskSelection:
-        """A rule or a kernel name can come to mean a disk that the checks have not warned about."""
+        """Add to a selection of named disks the old data disks and unnamed system disks, as disks to spare.
+
+        A rule or a kernel name can come to mean a disk that the checks have not warned about.
+        """
         old, spared = self.old_disks, self._spared()
-        system = [stable_name(one, old) for one in old if one.system and one.device not in self.request.disks]
+        system = [
+            stable_name(disk, old) for disk in old if disk.system and disk.device not in self.request.disks
+        ]
         names = None if spared is None else (*spared, *filter(None, system))
         return evolve(shown, spared=names, spares_used=not old or not all(system))
 
     def _spared(self) -> tuple[str, ...] | None:
-        """A disk that a guest or a server uses without a file system can look blank."""
+        """Return stable names of the disks that may hold data, or None if provd cannot identify them all.
+
+        A disk that a guest or a server uses without a file system can look blank.
+        """
         if isinstance(self.guests, str):
             return None
         old = self.old_disks
-        devices = [one.name for fate in self.guests for one in fate.guest.volumes]
-        if not old and any(re.match(r"/dev/([sv]d[a-z]|nvme\d|disk/by-path/)", one) for one in devices):
+        devices = [volume.name for recovery in self.guests for volume in recovery.guest.volumes]
+        if not old and any(re.match(r"/dev/([sv]d[a-z]|nvme\d|disk/by-path/)", device) for device in devices):
             return None
-        names = [stable_name(one, old) for one in old if not one.system and not one.usb]
+        names = [stable_name(disk, old) for disk in old if not disk.system and not disk.usb]
         return (
-            (*names, *(whole_disk(one) for one in devices if one.startswith(BY_ID))) if all(names) else None
+            (*names, *(whole_disk(device) for device in devices if device.startswith(BY_ID)))
+            if all(names)
+            else None
         )

@@ -23,6 +23,10 @@ _INTACT = (RecoveryOption.RECOVERED, RecoveryOption.MOVED, RecoveryOption.SHARED
 
 
 def guests(facts: ReplacementFacts) -> Check | None:
+    """Report how the dead node's guests would come back, as a warning if any needs a copy or is lost.
+
+    Return None if the node is online, or if the cluster is neither readable nor saved.
+    """
     if (facts.cluster is None and facts.last_node is None) or (facts.member and facts.member.online):
         return None
     if isinstance(facts.guests, str):
@@ -32,20 +36,24 @@ def guests(facts: ReplacementFacts) -> Check | None:
     if not facts.guests and not behind:
         return ok("guests", f"{facts.name} has no guests.")
     plan, groups = facts.outlook, defaultdict[str, list[GuestRecovery]](list)
-    intact = [one for one in facts.guests if one.fate in _INTACT]
+    intact = [found for found in facts.guests if found.fate in _INTACT]
     if len(intact) == len(facts.guests):
         condition = (
-            " if the data disks work" if any(one.fate is RecoveryOption.KEPT_DISK for one in intact) else ""
+            " if the data disks work"
+            if any(found.fate is RecoveryOption.KEPT_DISK for found in intact)
+            else ""
         )
         if behind:
             return warning("guests", f"No guest is lost{condition}. {behind}", advice=KEEP_DISK)
         return ok(
             "guests", f"No guest is lost{condition}: {counted(intact, 'guest')} can run without a restore."
         )
-    for one in facts.guests:
-        groups[_outlook(plan, one)].append(one)
+    for found in facts.guests:
+        groups[_outlook(plan, found)].append(found)
     coming = [
-        one for one in facts.guests if one in intact or one.backup or one.replica or plan.final_backup(one)
+        found
+        for found in facts.guests
+        if found in intact or found.backup or found.replica or plan.final_backup(found)
     ]
     sentences = [f"provd has found the data of {len(coming)} of {counted(facts.guests, 'guest')}."]
     if facts.last_node is not None:
@@ -55,25 +63,32 @@ def guests(facts: ReplacementFacts) -> Check | None:
             f"{title}{_age(some, facts.newcomer.at)}: {listed(list(map(_label, some)), MOST_NAMED)}."
         )
     advice = KEEP_DISK
-    if any(one.replica for one in facts.guests):
+    if any(found.replica for found in facts.guests):
         advice += f" `provd host rescue {facts.name}` starts a guest from its replica."
     return warning("guests", " ".join([*sentences, behind]).rstrip(), advice=advice)
 
 
 def final_backups(facts: ReplacementFacts) -> Check | None:
-    """The replacement ends the way back of a move. No other node can open a backup on a data disk."""
+    """Block the completion of a move if a guest's final backup is gone, outdated or out of reach.
+
+    After the replacement, there is no way back to the old disk. No other node can open a backup on a data
+    disk, so such a one does not count as missing.
+    """
     if facts.move is None or facts.move.has_run_again:  # The check `move` has that case.
         return None
     plan, storages = facts.outlook, facts.survey.storages if isinstance(facts.survey, Survey) else None
-    shared = {one.id for one in storages or () if one.shared}
+    shared = {storage.id for storage in storages or () if storage.shared}
 
     def lacks_it(found: GuestRecovery) -> bool:
+        """Whether the guest needs a final backup that is gone, or is not found on its shared storage."""
         if not (final := plan.final_backup(found)):
             return not found.guest.has_moved
         return found.guest.backup is None and final.partition(":")[0] in shared
 
-    saved = {one.vmid for one in facts.backed_up_guests.values() if one.erased}
-    if not (names := [_label(one) for one in plan.fates if one.guest.vmid in saved and lacks_it(one)]):
+    saved = {guest.vmid for guest in facts.backed_up_guests.values() if guest.erased}
+    if not (
+        names := [_label(found) for found in plan.fates if found.guest.vmid in saved and lacks_it(found)]
+    ):
         return None
     return blocked(
         "final backup",
@@ -83,7 +98,10 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
 
 
 def restore_room(facts: ReplacementFacts) -> Check | None:
-    """Warn of restores that may not fit. The node and its other guests do not wait for them."""
+    """Warn of restores that may lack storage space, or return None if there are none.
+
+    The node and its other guests do not wait for them.
+    """
     short = {
         _label(found): missing
         for found in facts.outlook.fates
@@ -97,10 +115,11 @@ def restore_room(facts: ReplacementFacts) -> Check | None:
 
 
 def _left_on_system_disk(facts: ReplacementFacts) -> str:
+    """Return a sentence naming the rescued guests whose last data is only on the old system disk, or ""."""
     names = [
-        guest_label(one.vmid, one.name)
-        for one in facts.rescued.values()
-        if any(volume.may_be_dead for volume in one.volumes)
+        guest_label(guest.vmid, guest.name)
+        for guest in facts.rescued.values()
+        if any(volume.may_be_dead for volume in guest.volumes)
     ]
     if not names:
         return ""
@@ -110,6 +129,7 @@ def _left_on_system_disk(facts: ReplacementFacts) -> str:
 
 
 def _outlook(plan: GuestOutlook, found: GuestRecovery) -> str:
+    """Return the heading for how a guest comes back, such as "Restored from a backup" or "Lost"."""
     if found.fate in (RecoveryOption.RECOVERED, RecoveryOption.MOVED):
         return "Already on another node"
     if found.fate in _INTACT:
@@ -132,26 +152,34 @@ def _outlook(plan: GuestOutlook, found: GuestRecovery) -> str:
 
 
 def _age(some: Sequence[GuestRecovery], at: datetime) -> str:
-    times = [copy.at for one in some if one.fate not in _INTACT and (copy := one.backup or one.replica)]
+    """Return a clause with the age of the oldest copy that these guests need, or "" if they need none."""
+    times = [
+        copy.at for found in some if found.fate not in _INTACT and (copy := found.backup or found.replica)
+    ]
     if not times:
         return ""
     return f" that is {'up to ' if len(times) > 1 else ''}{age(min(times), at)} old"
 
 
 def _label(found: GuestRecovery) -> str:
+    """Return the label of a guest, made of its ID and its name."""
     return guest_label(found.guest.vmid, found.guest.name)
 
 
 def _with_jobs(found: GuestRecovery) -> str:
-    return f"guest {_label(found)} ({' and '.join(dict.fromkeys(one.job for one in found.guest.serves))})"
+    """Return a guest's label, followed by its infrastructure roles in parentheses."""
+    return f"guest {_label(found)} ({' and '.join(dict.fromkeys(role.job for role in found.guest.serves))})"
 
 
 def servers(facts: ReplacementFacts) -> Check | None:
-    """It never blocks, because the node can join without them."""
+    """Warn of the infrastructure guests that died with the node: which start, and which stay off.
+
+    It never blocks, because the node can join without them. Return None if there are none.
+    """
     plan = facts.outlook
     if not plan.servers:
         return None
-    by_id, sentences, advice = {one.guest.vmid: one for one in plan.servers}, [], []
+    by_id, sentences, advice = {server.guest.vmid: server for server in plan.servers}, [], []
     if order := [
         f"{'starts' if has_its_disks(by_id[vmid]) else 'restores and starts'} {_with_jobs(by_id[vmid])}"
         for vmid in plan.starts
@@ -159,18 +187,18 @@ def servers(facts: ReplacementFacts) -> Check | None:
         sentences.append(
             f"After the join, provd {', then '.join(order)}. What needs a server waits until it answers."
         )
-    for one in plan.servers:
-        if one.guest.vmid not in plan.starts:
-            verdict, step = _stays_off(facts, one)
-            is_network = any(it.role in NETWORK for it in one.guest.serves)
+    for server in plan.servers:
+        if server.guest.vmid not in plan.starts:
+            verdict, step = _stays_off(facts, server)
+            is_network = any(role.role in NETWORK for role in server.guest.serves)
             effect = f"{facts.name} may get no packages" if is_network else "what it serves stays away"
-            sentences.append(f"{capitalized(_with_jobs(one))} {verdict}, so {effect}.")
+            sentences.append(f"{capitalized(_with_jobs(server))} {verdict}, so {effect}.")
             advice.append(step)
     return warning("servers", " ".join(sentences), advice=" ".join([*advice, *_beforehand(facts)]))
 
 
 def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]:
-    """Why, and what the owner can do."""
+    """Return why an infrastructure guest does not start after the replacement, and what the owner can do."""
     vmid, plan = found.guest.vmid, facts.outlook
     if vmid in plan.could_start and (vmid in plan.chosen or has_its_disks(found)):
         return "needs a server that is not chosen", f"Choose the server of guest {vmid} too."
@@ -184,8 +212,11 @@ def _stays_off(facts: ReplacementFacts, found: GuestRecovery) -> tuple[str, str]
 
 
 def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
-    """What the node needs before any of its guests can start."""
-    roles = {it.role for one in facts.outlook.servers for it in one.guest.serves}
+    """Yield advice to get a router running first, if a dead guest provides the gateway or DNS.
+
+    PXE boot needs DHCP, and Open vSwitch needs its package, before any guest of the node can start.
+    """
+    roles = {role.role for server in facts.outlook.servers for role in server.guest.serves}
     if roles.isdisjoint(NETWORK):
         return
     first = "connect another router" if facts.last_node else f"run `provd host rescue {facts.name}`"
@@ -196,17 +227,27 @@ def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
 
 
 def machine_types(facts: ReplacementFacts) -> Check | None:
-    """A router that needs the update also keeps the node from downloading it."""
+    """Check that a manually installed system is new enough for the QEMU machine types of its VMs.
+
+    It warns, or blocks if a router or DNS server is affected, which also keeps the node from downloading the
+    update. Return None if nothing is affected.
+    """
     if (onto := facts.newcomer.onto) is None:
         return None
-    had = {name: one.version for name, one in installed(facts.old).items()} if facts.old is not None else {}
-    own = (one for one in facts.outlook.fates if not one.guest.has_moved)
-    if not (stuck := [one for one in own if may_lack_machine(one.guest.machine, onto.fresh.versions, had)]):
+    had = (
+        {name: package.version for name, package in installed(facts.old).items()}
+        if facts.old is not None
+        else {}
+    )
+    own = (found for found in facts.outlook.fates if not found.guest.has_moved)
+    if not (
+        stuck := [found for found in own if may_lack_machine(found.guest.machine, onto.fresh.versions, had)]
+    ):
         return None
-    names = listed([f"{_label(one)} with {one.guest.machine}" for one in stuck], MOST_NAMED)
+    names = listed([f"{_label(found)} with {found.guest.machine}" for found in stuck], MOST_NAMED)
     message = f"Until it is updated, the new system may be too old to start these guests: {names}."
     advice = "Update it first, or install a newer ISO."
-    if not any(it.role in NETWORK for one in stuck for it in one.guest.serves):
+    if not any(role.role in NETWORK for found in stuck for role in found.guest.serves):
         return warning("machine types", message, advice=f"{advice} Or start them after the update.")
     return blocked(
         "machine types",

@@ -12,6 +12,8 @@ from provd.domain.guests.recovery_options import GONE, GuestRecovery, Place, Rec
 
 @frozen(kw_only=True, slots=False)
 class GuestOutlook:
+    """Predicts which guests a replacement restores and starts, given those that the owner has chosen."""
+
     fates: Sequence[GuestRecovery]
     record: Servers
     chosen: Collection[int] = ()
@@ -21,26 +23,29 @@ class GuestOutlook:
 
     @cached_property
     def servers(self) -> Sequence[GuestRecovery]:
-        """Those that have died with the node, in the order of their roles."""
+        """Return the infrastructure guests that have died with the node, in the order of their roles."""
         found = filter(self._is_dead_server, self.fates)
-        return sorted(found, key=lambda one: list(Role).index(one.guest.serves[0].role))
+        return sorted(found, key=lambda server: list(Role).index(server.guest.serves[0].role))
 
     @cached_property
     def starts(self) -> tuple[int, ...]:
-        """The servers that come back with this request, each after those that it needs."""
+        """Return the IDs of the servers that come back with this request, each after those that it needs."""
         return self._in_order(self.chosen)
 
     @cached_property
     def could_start(self) -> tuple[int, ...]:
-        """The same, if the owner chose them all."""
-        return self._in_order([one.guest.vmid for one in self.servers])
+        """Return the IDs of the servers that would come back if the owner chose them all, in start order."""
+        return self._in_order([server.guest.vmid for server in self.servers])
 
     def can_restore(self, found: GuestRecovery) -> bool:
-        """Also if provd can only look for its backup when the node or a server is back."""
+        """Whether provd could restore the guest if the owner chose it and all servers.
+
+        That includes a backup that provd can only search for when the node or a server is back.
+        """
         return self._has_source(found, self.could_start)
 
     def final_backup(self, found: GuestRecovery) -> str:
-        """Empty: the guest does not sit out with one, or that is gone."""
+        """Return the name of the guest's final backup, or "" if none exists or the guest has moved."""
         backed_up_guest = self.backed_up_guests.get(found.guest.vmid)
         may_exist = found.guest.is_backup_chosen or self.is_last_node
         return (
@@ -50,28 +55,38 @@ class GuestOutlook:
         )
 
     def keeps_its_disks(self, found: GuestRecovery) -> bool:
-        """It sits out without an erased volume, or the servers of its disks sit out."""
+        """Whether no volume of the guest is lost, and provd has shut down it or the servers of its disks."""
         guest = found.guest
-        needed = {one.vmid for one in guest.disks_wait_for} or {guest.vmid}
+        needed = {server.vmid for server in guest.disks_wait_for} or {guest.vmid}
         return has_its_disks(found) and needed <= self.backed_up_guests.keys()
 
     def restores(self, found: GuestRecovery) -> bool:
+        """Whether this request restores the guest: it is chosen, and a backup is or may come within reach."""
         return found.guest.vmid in self.chosen and self._has_source(found, self.starts)
 
     def _is_dead_server(self, found: GuestRecovery) -> bool:
-        """A guest that was off can be an old copy of a router, and must not start unasked."""
+        """Whether this is an infrastructure guest that ran on the dead node, or is chosen to start.
+
+        Guests that have moved, or that provd has shut down, do not count. A guest that was off can be an old
+        copy of a router, and must not start unasked.
+        """
         guest, seen = found.guest, self.record.candidates.get(found.guest.vmid)
         if not guest.serves or guest.has_moved or guest.vmid in self.backed_up_guests:
             return False
-        has_served = not seen.is_off if seen else any(one.proof is not Proof.NAME for one in guest.serves)
+        has_served = not seen.is_off if seen else any(role.proof is not Proof.NAME for role in guest.serves)
         return has_served or (self.starts_chosen and guest.vmid in self.chosen)
 
     def _in_order(self, chosen: Collection[int]) -> tuple[int, ...]:
+        """Return the IDs of the servers that can start, each after those that it needs.
+
+        A server can start if it has its disks, or if it is `chosen` and has a complete backup.
+        """
         back: list[int] = []
 
         def comes(found: GuestRecovery) -> bool:
+            """Whether this server can start next, after those in `back`."""
             guest = found.guest
-            if guest.vmid in back or any(one.vmid not in back for one in guest.disks_wait_for):
+            if guest.vmid in back or any(server.vmid not in back for server in guest.disks_wait_for):
                 return False
             # Only the owner starts a guest that lacks data.
             is_complete = found.backup is None or not guest.backup_lacks
@@ -84,19 +99,20 @@ class GuestOutlook:
         return tuple(back)
 
     def _has_source(self, found: GuestRecovery, back: Collection[int]) -> bool:
+        """Whether the guest has a backup, or its data may be reachable once the servers in `back` run."""
         guest = found.guest
         if found.backup is not None or found.fate is not RecoveryOption.UNKNOWN:
             return found.backup is not None
-        if guest.has_moved or any(one.vmid not in back for one in guest.disks_wait_for):
+        if guest.has_moved or any(server.vmid not in back for server in guest.disks_wait_for):
             return False
         if guest.disks_wait_for and (guest.backup or has_its_disks(found)):
             return True
-        stuck = [one for one in guest.backups_wait_for if one.vmid not in back]
+        stuck = [server for server in guest.backups_wait_for if server.vmid not in back]
         if self.is_last_node and not stuck:
             return True
-        return any(all(one.storage not in ("", place) for one in stuck) for place in guest.unsearched)
+        return any(all(server.storage not in ("", place) for server in stuck) for place in guest.unsearched)
 
 
 def has_its_disks(found: GuestRecovery) -> bool:
-    """As far as is known. provd looks for them before it starts the guest."""
-    return not any(one.place in (*GONE, Place.MISSING_DISK) for one in found.guest.volumes)
+    """Whether none of the guest's volumes is known to be lost. provd checks before it starts the guest."""
+    return not any(volume.place in (*GONE, Place.MISSING_DISK) for volume in found.guest.volumes)

@@ -7,7 +7,10 @@ NOTABLE_SIZE = 1 << 20
 
 
 def as_sentence(item: Item, node: str) -> str:
-    """Turn an entry of the lists into prose. Its title is a noun, which a reason can follow."""
+    """Describe in prose a setting or file that the node does not get back from its configuration backup.
+
+    The item's title is a noun, which a reason can follow.
+    """
     names = shown(item.names)
     if item.title == LOST_NAME_SERVERS:
         return (

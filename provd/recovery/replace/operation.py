@@ -1,4 +1,4 @@
-"""The replacement of a dead member: a rebuild from its snapshot, after the old system was locked out."""
+"""The replacement of a dead node: a rebuild from its configuration backup that locks the old system out."""
 
 from attrs import evolve
 
@@ -26,16 +26,20 @@ from provd.store.recovery import replace
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: ReplaceOptions
 ) -> None:
-    db, member, replacement = change.db, options.member, options.replacement
-    assert member is not None
+    """Store a starting replacement's plan, and pin a copy of the configuration backup that it restores.
+
+    Without a backup, an empty one is pinned. It gets the node's ID, votes and links.
+    """
+    db, node, replacement = change.db, options.member, options.replacement
+    assert node is not None
     future = evolve(host, server_type=replacement.server_type)
     if replacement.machine is not None:
         future = evolve(future, mac=replacement.machine.mac, memory_mib=None)
     prepare_installation(services, change, future, operation, options)
     replace.put(db, operation.id, replacement)
-    departures.put(db, operation.id, Departure.of(member, options))
+    departures.put(db, operation.id, Departure.of(node, options))
     safeguards.put(db, operation.id, options.safeguards)
-    votes = own_votes(db, host.id, member.votes)
+    votes = own_votes(db, host.id, node.votes)
     if replacement.snapshot_id is not None:
         own = config_backup.copy(db, replacement.snapshot_id, operation.id)
     else:
@@ -43,12 +47,17 @@ def _start(
     config_backup.pin(db, host.id, own)
     pinned = config_backup.pinned(db, host.id)
     assert pinned is not None
-    entry = Membership(nodeid=member.nodeid or None, votes=votes, links=dict(member.links))
+    entry = Membership(nodeid=node.nodeid or None, votes=votes, links=dict(node.links))
     facts = evolve(pinned.facts, membership=entry, restore=options.restore, revival=replacement.revival)
     config_backup.set_facts(db, own, facts)
 
 
 def _instead_of(step: Step) -> tuple[Step, ...]:
+    """Return the steps that a replacement runs in place of this step of a rebuild.
+
+    Leaving the cluster becomes the lockout, and the installation steps run only while the old system is off.
+    Some steps are dropped.
+    """
     if step is leave.LEAVE:
         return steps.LOCK_OUT
     if step in (
@@ -64,9 +73,14 @@ def _instead_of(step: Step) -> tuple[Step, ...]:
 
 
 def _unless_last_node(step: Step) -> Step:
-    def when(it: Situation) -> bool:
-        is_last_node = isinstance(it.options, ReplaceOptions) and it.options.replacement.revival is not None
-        return step.when(it) and not is_last_node
+    """Return the step, made to be skipped for the last node if it needs the old cluster to be running."""
+
+    def when(situation: Situation) -> bool:
+        is_last_node = (
+            isinstance(situation.options, ReplaceOptions)
+            and situation.options.replacement.revival is not None
+        )
+        return step.when(situation) and not is_last_node
 
     return evolve(step, when=when) if step.name in last_node.OF_THE_OLD_CLUSTER else step
 

@@ -12,4 +12,5 @@ class ReplaceOptions(RebuildOptions):
 
     @property
     def starts_servers(self) -> bool:
+        """Whether the replacement has to start infrastructure guests that died with the node."""
         return bool(self.replacement.servers)

@@ -1,4 +1,4 @@
-"""Checks the request to replace a dead member, and starts it. Its steps are in `kinds/replace.py`."""
+"""Checks the request to replace a dead node, and starts it. Its steps are in `operation.py`."""
 
 from collections.abc import Sequence
 
@@ -27,6 +27,8 @@ from provd.store.host_changes import Fleet
 
 @frozen(kw_only=True, eq=False)
 class ReplaceStarter:
+    """Checks and starts the replacement of a dead node."""
+
     fleet: Fleet
     reader: ReplacementReader
     passwords: ClusterPasswords
@@ -40,7 +42,10 @@ class ReplaceStarter:
         return run_replacement_checks(facts), facts
 
     async def start(self, host_id: HostId, request: ReplaceRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, `Invalid` and `Conflict`."""
+        """Run the checks, and start the replacement unless one blocks that the request does not override.
+
+        Raises `BlockedByChecks`, `Invalid` and `Conflict`.
+        """
         report, facts = await self.check(host_id, request)
         report.raise_unless_named(request.force)
         if facts.candidate is not None and facts.old_cards and request.cards is None:
@@ -57,6 +62,10 @@ class ReplaceStarter:
         return operation
 
     async def _end_inspection(self, facts: ReplacementFacts, by: str) -> None:
+        """Cancel a running inspection of the replacement machine.
+
+        Raises `Conflict` if it is otherwise busy.
+        """
         spare = facts.candidate.spare if facts.candidate is not None else None
         running = self.fleet.store.read(lambda db: operations.active_on(db, spare.id)) if spare else None
         if running is not None and running.kind is not Kind.INSPECTION:
@@ -68,6 +77,7 @@ class ReplaceStarter:
 def options_of(
     report: PreflightReport, facts: ReplacementFacts, restores: Sequence[GuestRestore] = ()
 ) -> ReplaceOptions:
+    """Build the options of the replace operation from the checked facts and the guests to restore."""
     request, host = facts.request, facts.newcomer.host
     saved = facts.snapshot.facts.membership if facts.snapshot is not None else Membership()
     removed = Node(
@@ -101,7 +111,7 @@ def options_of(
             or bool(facts.cluster and facts.cluster.has_lowered_votes),
             root_key="".join(root_key),
             restores=tuple(restores),
-            servers=tuple(role for one in facts.outlook.servers for role in one.guest.serves),
+            servers=tuple(role for server in facts.outlook.servers for role in server.guest.serves),
             starts=facts.outlook.starts,
             revival=facts.last_node.revival if facts.last_node is not None else None,
         ),
@@ -109,7 +119,10 @@ def options_of(
 
 
 def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
-    """What a machine says about itself needs a confirmation, unlike the label that an operator has read."""
+    """Return the MAC, identity and NICs of the replacement machine, or None if it is the same machine.
+
+    What a machine says about itself needs a confirmation, unlike the label that an operator has read.
+    """
     candidate, serial = facts.candidate, facts.request.serial
     if candidate is None:
         return None
@@ -125,18 +138,22 @@ def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
 
 
 def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
-    """Raises `Invalid` for a guest that provd cannot restore."""
-    fates = {} if isinstance(facts.guests, str) else {one.guest.vmid: one for one in facts.guests}
-    found = []
+    """Return a restore order for each guest that the request names. Raises `Invalid` if one is impossible."""
+    recoveries = (
+        {} if isinstance(facts.guests, str) else {recovery.guest.vmid: recovery for recovery in facts.guests}
+    )
+    restores = []
     for vmid in dict.fromkeys(facts.request.restore_guests):
-        if (guest := fates.get(vmid)) is None:
+        if (guest := recoveries.get(vmid)) is None:
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
         if not facts.outlook.can_restore(guest):
             raise Invalid(f"provd does not restore guest {vmid}. {guest.message}", "restore_guests")
         # A server that is down, or a data disk of the node, can have a newer one. Without a name, a guest
-        # that has sat out would get its final backup, even if that is gone.
+        # with a final backup would get that one, even if it is gone.
         is_open = guest.guest.waits_for or (guest.guest.unsearched and vmid not in facts.backed_up_guests)
         backup = guest.backup.volume if guest.backup is not None and not is_open else ""
-        shown = ShownBackup(it.volume, int(it.at.timestamp())) if (it := guest.backup) else None
-        found.append(GuestRestore(vmid=vmid, backup=backup, shown=shown, start=facts.request.start_restored))
-    return found
+        shown = ShownBackup(newest.volume, int(newest.at.timestamp())) if (newest := guest.backup) else None
+        restores.append(
+            GuestRestore(vmid=vmid, backup=backup, shown=shown, start=facts.request.start_restored)
+        )
+    return restores

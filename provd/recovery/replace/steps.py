@@ -1,4 +1,4 @@
-"""Makes sure that a dead member stays out of its cluster, and gives its place to the new machine."""
+"""Makes sure that a dead node stays out of its cluster, and gives its place to the new machine."""
 
 from collections.abc import Iterator
 from functools import partial
@@ -51,19 +51,26 @@ _BEGIN_AGAIN = "Switch it off, and replace it again."
 
 
 def replacement_of(context: Context) -> Replacement:
-    """The last one of the host."""
+    """Return the stored plan of the host's most recent replacement."""
     return context.store.read(lambda db: replace.of_host(db, context.host_id))[0]
 
 
 async def _confirm_dead(context: Context) -> None:
-    """One transaction takes the membership lock, changes the machine and offers any installer."""
+    """Check again that the old system is off, wait for quorum, and switch the host to its new machine.
+
+    One transaction takes the membership lock, changes the machine and offers any installer. A repeated run
+    does nothing.
+    """
     if context.host.state in SETTLED and _former(context) is None:
         begin = partial(_begin, context, replacement_of(context))
         await context.services[MembershipLock].acquire(context.operation, partial(_obstacle, context), begin)
 
 
 async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
-    """Raises `CannotInstall` if the old system may run: the operation may have waited since its checks."""
+    """Return why the replacement has to wait for quorum, or None if it can begin.
+
+    Raises `CannotInstall` if the old system may run: the operation may have waited since its checks.
+    """
     replacement, node = replacement_of(context), context.node
     life, cluster = await context.services[OldMachines].look(context.host, manual_install_of(context)), None
     if replacement.revival is None:
@@ -84,14 +91,19 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
 
 
 def _begin(context: Context, replacement: Replacement, change: Change) -> None:
+    """Switch the host's records to the replacement, and offer the installer unless the install is manual."""
     _take_over(context, replacement, change)
     if manual_installs.of(change.db, context.operation.id) is None:
         offer_installer(context.services, change, hosts.get(change.db, context.host_id), context.operation)
 
 
 def _take_over(context: Context, replacement: Replacement, change: Change) -> None:
+    """Apply the replacement's machine, server type and disks to the host, and list its unfinished steps.
+
+    The former values are saved first, so that they can be restored.
+    """
     db = change.db
-    replace.set_former(db, context.operation.id, _as_it_is(context, db))
+    replace.set_former(db, context.operation.id, _current_state(context, db))
     departures.set_stage(db, context.operation.id, Stage.LEFT if replacement.revival else Stage.RELEASED)
     hosts.set_server_type(db, context.host_id, replacement.server_type)
     hosts.set_options(db, context.host_id, as_member(hosts.get(db, context.host_id).options))
@@ -115,12 +127,13 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
     for step in (RESTORE_GUESTS.name, uplink.START_NETWORK, uplink.START_SERVERS):
         unfinished_steps.resolve(db, context.host_id, step)  # Only the last request counts.
     uplink.mark_servers_unfinished(db, context.host_id, replacement.servers)
-    asked = ", ".join(str(one.vmid) for one in replacement.restores)
+    asked = ", ".join(str(restore.vmid) for restore in replacement.restores)
     message = f"These guests are to be restored: {asked}." if asked else "Its guests have not been checked."
     unfinished_steps.put(db, context.host_id, RESTORE_GUESTS.name, message)
 
 
-def _as_it_is(context: Context, db: Db) -> FormerHost:
+def _current_state(context: Context, db: Db) -> FormerHost:
+    """Return the host's current settings and unfinished steps, as a record for undoing the replacement."""
     host, pinned = hosts.get(db, context.host_id), config_backup.pinned(db, context.host_id)
     return FormerHost(
         mac=host.mac,
@@ -135,6 +148,7 @@ def _as_it_is(context: Context, db: Db) -> FormerHost:
 
 
 def _system_of(db: Db, host: Host) -> FormerSystem:
+    """Return the old system's IP address, SSH host keys, disk layout and hardware, for a later undo."""
     reported = hardware.get(db, host.id)
     return FormerSystem(
         ip=str(host.ip) if host.ip is not None else None,
@@ -145,7 +159,10 @@ def _system_of(db: Db, host: Host) -> FormerSystem:
 
 
 def _to_put_back(context: Context) -> FormerHost | None:
-    """Until the old system is locked out or a new one is installed, the host can be its old machine again."""
+    """Return the host's former state if the replacement can still be undone, or else None.
+
+    That is possible until the old system is locked out or a new one is installed.
+    """
     if _has_switched_key(context):
         return None
     is_untouched = manual_install_of(context) is not None and context.must_leave
@@ -162,15 +179,18 @@ def _has_switched_key(context: Context) -> bool:
 
 
 def _former(context: Context) -> FormerHost | None:
+    """Return the host's state from before this replacement, or None if it has not been changed yet."""
     return context.store.read(lambda db: replace.former(db, context.operation.id))
 
 
 async def _undo_take_over(context: Context) -> None:
+    """Give the host its former machine and settings back, if the replacement can still be undone."""
     if (former := _to_put_back(context)) is not None:
         await context.fleet.change(partial(_put_back, context, former))
 
 
 def _put_back(context: Context, former: FormerHost, change: Change) -> None:
+    """Write the host's former machine, settings and identity back, and drop newly added unfinished steps."""
     db, host_id = change.db, context.host_id
     hosts.set_machine(db, host_id, former.mac)
     hosts.set_found(db, host_id, None, former.memory_mib)
@@ -193,6 +213,7 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
 
 
 def _on_early_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences saying that a cancellation gives the host its former machine back, if it still does."""
     if (former := _to_put_back(context)) is not None:
         yield f"{context.node} gets its former machine ({former.mac}), disks and power drivers back."
         if replacement_of(context).revival is None:
@@ -200,7 +221,11 @@ def _on_early_cancel(context: Context) -> Iterator[str]:
 
 
 def _change_machine(context: Context, change: Change, machine: NewMachine) -> None:
-    """Raises `Conflict` if the machine has become a host that is in use."""
+    """Give the host the MAC, identity and NICs of the new machine, and remove that machine's spare host.
+
+    Power drivers that would start the old machine are replaced by Wake-on-LAN. Raises `Conflict` if the
+    machine has become a host that is in use.
+    """
     db, host = change.db, hosts.get(change.db, context.host_id)
     candidate = find_candidate(db, host, machine.mac)
     if candidate is not None and (spare := candidate.spare) is not None:
@@ -211,14 +236,14 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
     hosts.set_machine(db, host.id, machine.mac)
     identities.put(db, host.id, machine.identity)
     if (pinned := config_backup.pinned(db, host.id)) is not None:
-        cards = {one.name: str(one.mac) for one in machine.cards}
+        cards = {nic.name: str(nic.mac) for nic in machine.cards}
         config_backup.set_facts(db, pinned.id, evolve(pinned.facts, cards=cards))
-    mapping = "".join(f", {one.name} is {one.mac}" for one in machine.cards)
+    mapping = "".join(f", {nic.name} is {nic.mac}" for nic in machine.cards)
     message = f"{host.hostname} now boots from {machine.mac} instead of {host.mac}{mapping}"
     change.note(context.activity(Event.HOST_CONFIGURED, message))
     server_type = context.services[HostProfiles].server_types.of(host)
     drivers = host.options.power or (server_type.power if server_type is not None else ())
-    if not all(isinstance(one, WakeOnLan) for one in drivers):
+    if not all(isinstance(driver, WakeOnLan) for driver in drivers):
         hosts.set_options(db, host.id, evolve(host.options, power=(WakeOnLan(),)))
         message = (
             "its power drivers would start the old machine, so it has Wake-on-LAN until you set new ones"
@@ -227,7 +252,11 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
 
 
 async def _runs_again(context: Context) -> str:
-    """The old system can have started at any time. Its API answers before it has joined corosync."""
+    """Return a message if the old system runs again or may do so, or else an empty string.
+
+    It can have started at any time, and its API answers before it has joined corosync. Once the node is
+    removed, nothing is checked.
+    """
     if not context.must_leave:
         return ""
     services, node = context.services, context.node
@@ -241,7 +270,10 @@ async def _runs_again(context: Context) -> str:
 
 
 async def _record_lockout(context: Context) -> str:
-    """Record the new key before corosync gets it, or return why the old one must stay."""
+    """Record the lockout as an unfinished step just before corosync gets the new key.
+
+    If the old system may run again, return why the old key must stay instead.
+    """
     obstacle = await _runs_again(context)
     if context.must_leave and not obstacle:
         message = (
@@ -253,6 +285,11 @@ async def _record_lockout(context: Context) -> str:
 
 
 async def _renew_key(context: Context) -> str:
+    """Give the online nodes a new corosync key that locks the old system out, and return their names.
+
+    Offline nodes are recorded as an unfinished step. The step is incomplete if corosync does not
+    authenticate.
+    """
     admin = context.services.admin
     await context.services[MembershipLock].acquire(context.operation)
     cluster = await admin.cluster(context.password, avoid=context.node)
@@ -286,7 +323,10 @@ async def _renew_key(context: Context) -> str:
 
 
 async def _remove(context: Context) -> None:
-    """`leave_when_offline` lowers the expected votes if that is needed, so the permission is checked here."""
+    """Remove the dead node from the cluster, and protect its old disks from replication.
+
+    `leave_when_offline` lowers the expected votes if that is needed, so the permission is checked here.
+    """
     services = context.services
     cluster = await services.admin.cluster(context.password, avoid=context.node)
     if not cluster.quorate and not replacement_of(context).lower_votes:
@@ -300,11 +340,15 @@ async def _remove(context: Context) -> None:
 
 
 async def _revoke_keys(context: Context) -> str:
+    """Revoke the old system's root SSH key and TLS key in the cluster, and return a summary.
+
+    An SSH key that an online node also uses stays, and the step is reported as incomplete.
+    """
     admin = context.services.admin
     cluster = await admin.cluster(context.password, avoid=context.node)
     past = context.store.read(lambda db: replace.of_host(db, context.host_id))
-    keys, sharing = {one.root_key for one in past} - {""}, []
-    for node in (one for one in cluster.nodes if one.online):
+    keys, sharing = {replacement.root_key for replacement in past} - {""}, []
+    for node in (peer for peer in cluster.nodes if peer.online):
         if (own := await _root_key(context, node.name)) in keys:
             keys.remove(own)
             sharing.append(node.name)
@@ -319,16 +363,21 @@ async def _revoke_keys(context: Context) -> str:
     return "its root SSH key and its TLS key"
 
 
-async def _root_key(context: Context, member: str) -> str:
+async def _root_key(context: Context, node: str) -> str:
+    """Read root's public SSH key from a node, or "" if it has none. Raises `ClusterFailed` on a timeout."""
     with trio.move_on_after(COMMAND_SECONDS):
-        async with context.services.admin.open_node(member) as session:
+        async with context.services.admin.open_node(node) as session:
             return (await output_of(session.run, commands.root_key_command())).strip()
-    raise ClusterFailed(f"{member} does not answer over SSH")
+    raise ClusterFailed(f"{node} does not answer over SSH")
 
 
 async def _forget_ceph(context: Context) -> str:
-    snapshot, admin = context.snapshot, context.services.admin
-    kinds = snapshot.facts.ceph.daemons if snapshot is not None else ()
+    """Remove the old system's Ceph daemons, except OSDs, from Ceph and ceph.conf, and return their names.
+
+    If that fails, the step is reported as incomplete.
+    """
+    backup, admin = context.snapshot, context.services.admin
+    kinds = backup.facts.ceph.daemons if backup is not None else ()
     daemons = [kind if "." in kind else f"{kind}.{context.node}" for kind in kinds]
     if not daemons:
         return "there are none"
@@ -343,6 +392,10 @@ async def _forget_ceph(context: Context) -> str:
 
 
 async def _share_key(context: Context) -> str:
+    """Give the new corosync key to the nodes that missed it, and wait until they are online.
+
+    Return their names. If one fails, the step is reported as incomplete.
+    """
     if not context.has_unfinished(SHARE_KEY.name):
         return "all nodes were online"
     admin, problems = context.services.admin, []
@@ -361,9 +414,12 @@ async def _share_key(context: Context) -> str:
 
 
 def _require_trusted(context: Context, name: str) -> None:
-    """The key opens the cluster, so no unknown machine gets it, and none that is being replaced."""
+    """Raise `ClusterFailed` unless provd knows the node's SSH host key and is not reinstalling the node.
+
+    The corosync key opens the cluster, so no unknown machine gets it, and none that is being replaced.
+    """
     read = context.store.read
-    pinned = any(one.name == name and one.ssh_host_keys for one in read(nodes.everyone))
+    pinned = any(node.name == name and node.ssh_host_keys for node in read(nodes.everyone))
     for host in read(hosts.everyone):
         if host.hostname == name.lower():
             if host.state not in SETTLED or read(partial(config_backup.pinned, host_id=host.id)) is not None:
@@ -376,6 +432,7 @@ def _require_trusted(context: Context, name: str) -> None:
 
 
 async def _until_online(context: Context, name: str) -> None:
+    """Wait until the cluster stops listing the node as offline. Raises `ClusterFailed` after a minute."""
     with trio.move_on_after(ONLINE_SECONDS):
         while True:
             if name not in (await context.services.admin.cluster(context.password, avoid=name)).offline:
@@ -385,6 +442,7 @@ async def _until_online(context: Context, name: str) -> None:
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences on what a cancellation does not undo: the lockout, and the removal of the node."""
     if _has_switched_key(context):
         yield f"The old system of {context.node} stays locked out of the cluster."
     if context.has_left:
@@ -414,7 +472,7 @@ FORGET_CEPH = Step(
     name="forget_ceph",
     title="Remove its old Ceph services",
     do=_forget_ceph,
-    when=lambda it: it.options.safeguards.ceph,
+    when=lambda situation: situation.options.safeguards.ceph,
     prevents_retry=True,
 )
 SHARE_KEY = Step(name="share_key", title="Give the key to nodes that were offline", do=_share_key)

@@ -1,4 +1,4 @@
-"""How a guest would come up on one node, if that has the memory and the space."""
+"""Works out how a guest would be rescued onto a given node, assuming enough memory and space there."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -23,61 +23,75 @@ _CREATE_NO_VOLUMES = ("iscsi", "iscsidirect", "esxi")
 
 @frozen(kw_only=True)
 class Option:
+    """One way to rescue a guest onto a node: the copy it uses, what it loses, and its new volumes."""
+
     copy: Copy
     losses: tuple[Loss, ...]
     needs_consent: bool
     volumes: Sequence[NewVolume]
     drawbacks: tuple[float, ...]
-    """Complete data counts most, then new data, and then devices."""
+    """The sort key, where lower is better. Complete data counts most, then recent data, then devices."""
 
 
 def best_option(
     facts: RescueFacts,
-    one: AffectedGuest,
+    affected: AffectedGuest,
     copies: Sequence[Copy],
     choice: GuestChoice,
     node: str,
     *,
     starts: bool,
 ) -> Option | str:
-    """Or why the node cannot take it, as a clause."""
-    guest, config = one.guest, one.stored.config
+    """Return the best way to rescue the guest onto `node`, or a clause that says why there is none."""
+    guest, config = affected.guest, affected.stored.config
     if node in facts.closed:
         return facts.closed[node]
-    if isinstance(has := facts.offers.members.capacities.get(node, "no response"), str):
-        return f"provd could not ask {node} ({has})"
-    is_bound = guest.is_whole or any(it.place is Place.PRESENT for it in guest.volumes)
+    if isinstance(capacity := facts.offers.members.capacities.get(node, "no response"), str):
+        return f"provd could not ask {node} ({capacity})"
+    is_bound = guest.is_whole or any(volume.place is Place.PRESENT for volume in guest.volumes)
     if guest.is_node_online and is_bound and node != guest.node:
         return f"it is on {guest.node} already"
-    if starts and guest.kind == "qemu" and (reason := missing_devices.why_too_weak(facts, config, node, has)):
+    if (
+        starts
+        and guest.kind == "qemu"
+        and (reason := missing_devices.why_too_weak(facts, config, node, capacity))
+    ):
         return reason
-    facts = _with_servers_back(facts, one, node)
-    devices = list(missing_devices.lacking(facts, config, node, has))
-    found = [
-        _refusal(facts, one, it, choice, node) or _option(facts, one, it, choice, node, devices)
-        for it in copies
+    facts = _with_servers_back(facts, affected, node)
+    devices = list(missing_devices.lacking(facts, config, node, capacity))
+    results = [
+        _refusal(facts, affected, copy, choice, node) or _option(facts, affected, copy, choice, node, devices)
+        for copy in copies
     ]
-    if options := [it for it in found if isinstance(it, Option)]:
-        return min(options, key=lambda it: it.drawbacks)
-    return ", ".join(dict.fromkeys(map(str, found)))
+    if options := [option for option in results if isinstance(option, Option)]:
+        return min(options, key=lambda option: option.drawbacks)
+    return ", ".join(dict.fromkeys(map(str, results)))
 
 
-def _with_servers_back(facts: RescueFacts, one: AffectedGuest, node: str) -> RescueFacts:
-    """The guest comes after the servers of the volumes that nobody can reach now."""
-    if not (awaited := [it for it in one.guest.volumes if it.place is Place.UNREACHABLE]):
+def _with_servers_back(facts: RescueFacts, affected: AffectedGuest, node: str) -> RescueFacts:
+    """Return the facts as they will be on `node` once the servers of the guest's unreachable volumes run.
+
+    The guest is rescued after those servers, so their storages and shares count as available.
+    """
+    if not (awaited := [volume for volume in affected.guest.volumes if volume.place is Place.UNREACHABLE]):
         return facts
-    inactive = facts.offers.members.inactive - {(node, it.name.partition(":")[0]) for it in awaited}
-    shares = {(node, it.name) for it in awaited if it.is_path and facts.servers.of_path(it.name, node)}
+    inactive = facts.offers.members.inactive - {(node, volume.name.partition(":")[0]) for volume in awaited}
+    shares = {
+        (node, volume.name)
+        for volume in awaited
+        if volume.is_path and facts.servers.of_path(volume.name, node)
+    }
     offers = evolve(facts.offers, members=evolve(facts.offers.members, inactive=inactive))
     return evolve(facts, offers=offers, present=facts.present | shares)
 
 
-def _refusal(facts: RescueFacts, one: AffectedGuest, copy: Copy, choice: GuestChoice, node: str) -> str:
+def _refusal(facts: RescueFacts, affected: AffectedGuest, copy: Copy, choice: GuestChoice, node: str) -> str:
+    """Return why `node` cannot read this copy or hold the guest's disks, or an empty string if it can."""
     if copy.nodes is not None and node not in copy.nodes:
         return f"{node} cannot read its {copy.source}"
-    for disk in one.stored.disks:
+    for disk in affected.stored.disks:
         if disk.key in copy.restored:
-            if not (names := _storages(facts, one, disk, node)):
+            if not (names := _storages(facts, affected, disk, node)):
                 return f"{node} has no storage for the disks of such a guest"
             if (chosen := choice.storages.get(disk.key)) and chosen not in names:
                 return f"{node} cannot restore {disk.key} to “{one_line(chosen)}”"
@@ -88,34 +102,46 @@ def _refusal(facts: RescueFacts, one: AffectedGuest, copy: Copy, choice: GuestCh
 
 def _option(
     facts: RescueFacts,
-    one: AffectedGuest,
+    affected: AffectedGuest,
     copy: Copy,
     choice: GuestChoice,
     node: str,
     devices: Sequence[Loss],
 ) -> Option:
-    data, reasons = list(_lost_data(facts, one, copy, node)), dict[str, list[str]]()
-    if copy.backup and one.guest.backup and any(it.is_cloud_init for it in one.guest.backup.volumes):
+    """Build the option of rescuing the guest onto `node` from `copy`, with its losses and its ranking.
+
+    `devices` are the devices that the node lacks. A loss that `choice` does not accept needs consent, except
+    for an idle CD image.
+    """
+    data, reasons = list(_lost_data(facts, affected, copy, node)), dict[str, list[str]]()
+    if (
+        copy.backup
+        and affected.guest.backup
+        and any(volume.is_cloud_init for volume in affected.guest.backup.volumes)
+    ):
         # The restore creates that drive beside the disks.
-        drives = {it.key for it in one.stored.config.volumes() if is_cloud_init(it)}
-        devices = [it for it in devices if it.key not in drives]
+        drives = {volume.key for volume in affected.stored.config.volumes() if is_cloud_init(volume)}
+        devices = [device for device in devices if device.key not in drives]
     for loss in (*data, *devices):
         reasons.setdefault(loss.key, []).append(one_line(loss.reason))
-    ejected = missing_devices.idle_images(one.stored) if reasons else set()
+    ejected = missing_devices.idle_images(affected.stored) if reasons else set()
     unaccepted = reasons.keys() - choice.without - ejected
     age = (facts.at - copy.at).total_seconds() if copy.at is not None else 0
-    restored = sorted((it for it in one.stored.disks if it.key in copy.restored), key=lambda it: -it.size)
+    restored = sorted(
+        (disk for disk in affected.stored.disks if disk.key in copy.restored), key=lambda disk: -disk.size
+    )
     return Option(
         copy=copy,
         losses=tuple(Loss(key, ", and ".join(each), key not in ejected) for key, each in reasons.items()),
         needs_consent=bool(unaccepted),
-        volumes=[_new_volume(facts, one, copy, it, choice, node) for it in restored],
-        drawbacks=(sum(it.key in unaccepted for it in data), max(age, 0), len(unaccepted), len(reasons)),
+        volumes=[_new_volume(facts, affected, copy, disk, choice, node) for disk in restored],
+        drawbacks=(sum(loss.key in unaccepted for loss in data), max(age, 0), len(unaccepted), len(reasons)),
     )
 
 
-def _lost_data(facts: RescueFacts, one: AffectedGuest, copy: Copy, node: str) -> Iterator[Loss]:
-    for volume in one.guest.volumes:
+def _lost_data(facts: RescueFacts, affected: AffectedGuest, copy: Copy, node: str) -> Iterator[Loss]:
+    """Yield each volume or bind mount that the guest would lose if it came up on `node` from `copy`."""
+    for volume in affected.guest.volumes:
         if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
             advice = f"mount {share.source} at {share.mount_point} on {node} too"
             yield Loss(volume.key, f"{volume.name} is on a share: {advice}")
@@ -125,27 +151,32 @@ def _lost_data(facts: RescueFacts, one: AffectedGuest, copy: Copy, node: str) ->
             yield Loss(volume.key, f"{volume.name} {where}{held}")
         elif volume.is_path and volume.key not in copy.restored and (node, volume.name) not in facts.present:
             yield Loss(volume.key, f"{volume.name} is no shared directory on {node}")
-    if one.task is not None and one.guest.has_moved:
-        yield from (Loss(key, "an earlier attempt has left it behind") for key in one.task.came_without)
+    if affected.task is not None and affected.guest.has_moved:
+        yield from (Loss(key, "an earlier attempt has left it behind") for key in affected.task.came_without)
 
 
 def _new_volume(
-    facts: RescueFacts, one: AffectedGuest, copy: Copy, disk: Volume, choice: GuestChoice, node: str
+    facts: RescueFacts, affected: AffectedGuest, copy: Copy, disk: Volume, choice: GuestChoice, node: str
 ) -> NewVolume:
-    """A confirmation names each storage, so its guests fit in whatever order they are placed."""
+    """Describe a disk to restore: the storages on `node` that could take it, and its size on each.
+
+    A confirmed plan names each storage, so its guests fit in whatever order they are placed.
+    """
 
     def is_thin(name: str) -> bool:
+        """Whether this storage allocates the restored disk thinly, so that it can be overcommitted."""
         storage = facts.storages[name]
         if storage.type == "zfspool":
-            return one.guest.kind == "lxc" or bool(storage.sparse)
+            return affected.guest.kind == "lxc" or bool(storage.sparse)
         # Another directory can be on the node's root disk, which must not fill up.
         return storage.type in ("lvmthin", "rbd", "nfs") or (storage.is_directory and name == disk.storage)
 
-    names = [chosen] if (chosen := choice.storages.get(disk.key)) else _storages(facts, one, disk, node)
+    names = [chosen] if (chosen := choice.storages.get(disk.key)) else _storages(facts, affected, disk, node)
     sizes = dict.fromkeys(names, disk.size)
-    if one.guest.kind == "lxc":
+    if affected.guest.kind == "lxc":
         sizes = {
-            name: planned_space(disk, one.guest.backup, facts.storages[name], copy.restored) for name in names
+            name: planned_space(disk, affected.guest.backup, facts.storages[name], copy.restored)
+            for name in names
         }
     return NewVolume(disk.key, sizes, thin=list(filter(is_thin, names)))
 
@@ -153,7 +184,7 @@ def _new_volume(
 def missing_room(
     facts: RescueFacts, guest: StoredGuest, backup: Backup | None, node: str, storages: Mapping[str, str]
 ) -> MissingRoom | None:
-    """Return the room that the temporary copies of a planned restore lack."""
+    """Return the space that a planned restore lacks for its temporary copies, or None if it lacks none."""
     if backup is None:
         return None
     free = {storage: room for (name, storage), room in facts.offers.members.room.items() if name == node}
@@ -163,26 +194,39 @@ def missing_room(
     return fitting.missing_room()
 
 
-def _storages(facts: RescueFacts, one: AffectedGuest, disk: Volume, node: str) -> list[str]:
-    """Its own comes first. A directory comes after the pools, because it is often on the node's root disk.
+def _storages(facts: RescueFacts, affected: AffectedGuest, disk: Volume, node: str) -> list[str]:
+    """Return the active storages on `node` that can take the restored disk, best first.
 
-    No guest gets a new dependency on another one.
+    The disk's own storage comes first. A directory comes after the pools, because it is often on the node's
+    root disk. Other storages that a guest serves are left out, so that no guest gets a new dependency on
+    another one.
     """
     others = [
-        it
-        for it in facts.storages.values()
-        if takes_disks_of(one.guest.kind, it.content) and not facts.servers.of_storage(it.storage, node)
+        storage
+        for storage in facts.storages.values()
+        if takes_disks_of(affected.guest.kind, storage.content)
+        and not facts.servers.of_storage(storage.storage, node)
     ]
     others.sort(
-        key=lambda it: (is_detour(facts, disk, it.storage), it.is_shared, it.is_directory, it.storage)
+        key=lambda storage: (
+            is_detour(facts, disk, storage.storage),
+            storage.is_shared,
+            storage.is_directory,
+            storage.storage,
+        )
     )
-    names = dict.fromkeys((disk.storage, *(it.storage for it in others)))
+    names = dict.fromkeys((disk.storage, *(storage.storage for storage in others)))
     return [
-        it for it in names if facts.is_active(node, it) and facts.storages[it].type not in _CREATE_NO_VOLUMES
+        name
+        for name in names
+        if facts.is_active(node, name) and facts.storages[name].type not in _CREATE_NO_VOLUMES
     ]
 
 
 def is_detour(facts: RescueFacts, disk: Volume, storage: str) -> bool:
-    """Whether no offline migration leads from there to the disk's own storage. ZFS only sends to ZFS."""
+    """Whether a disk on `storage` could not migrate offline straight back to its original storage.
+
+    That is the case if `storage` is local and only one of the two is ZFS, because ZFS only sends to ZFS.
+    """
     own, other = facts.storages.get(disk.storage), facts.storages[storage]
     return own is not None and not other.is_shared and (own.type == "zfspool") != (other.type == "zfspool")

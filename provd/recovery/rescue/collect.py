@@ -1,4 +1,4 @@
-"""Reads the facts of a rescue. Its questions run side by side, and each one serves many guests."""
+"""Reads the facts for a rescue. The queries run concurrently, and each one serves many guests."""
 
 from collections.abc import Collection, Sequence
 from functools import partial
@@ -37,28 +37,38 @@ from provd.store.guests import guest_orders
 from provd.store.monitoring import node_readings
 
 SECOND_LOOK_SECONDS = 1.0
-"""A system that runs answers within that time. Only a dead one makes provd wait longer."""
+"""The timeout for probing again a system that was silent. A running system answers within it."""
 
 
 @frozen(eq=False)
 class RescueReader:
+    """Queries the cluster and the dead host for everything that a rescue plan needs."""
+
     old_system: SystemReader
     old_machines: OldMachines
     cache: RescueCache = Factory(RescueCache)
 
     async def collect(self, host: Host, request: RescueRequest, known: Collection[int]) -> RescueFacts:
-        """`known` are guests that the host has had."""
+        """Read the facts for a rescue from the cluster, while probing the host for signs of life.
+
+        `known` are the IDs of guests that the host has had. If the cluster cannot be read, the facts hold the
+        reason.
+        """
         self.old_system.admin.forget_logins()
         memory = self.cache.of(host)
         async with trio.open_nursery() as nursery:
-            nursery.start_soon(self._look_for_life, host, memory)
+            nursery.start_soon(self._probe_old_system, host, memory)
             try:
                 facts = await self._read_cluster(host, request, known, memory)
             except ClusterFailed as exc:
                 facts = RescueFacts(node=host.hostname, at=now(), cluster=str(exc))
         return evolve(facts, life=memory.life or SignsOfLife())
 
-    async def _look_for_life(self, host: Host, memory: Remembered) -> None:
+    async def _probe_old_system(self, host: Host, memory: Remembered) -> None:
+        """Probe whether the host's old system still answers, and store the result in `memory`.
+
+        If it was silent last time, the probe gets a short timeout, after which only the power state is read.
+        """
         if memory.life is None or memory.life.answers:
             memory.life = await self.old_machines.look(host)
             return
@@ -71,21 +81,27 @@ class RescueReader:
     async def _read_cluster(
         self, host: Host, request: RescueRequest, known: Collection[int], memory: Remembered
     ) -> RescueFacts:
+        """Read the cluster's state, the dead node's guests and what the survivors offer.
+
+        If the node is online, the facts hold only the cluster. Raises `ClusterFailed`.
+        """
         admin, read = self.old_system.admin, self.old_system.store.read
         view = await ClusterView.read(admin)
         assert view.cluster is not None, "it was just read"
-        if (member := view.cluster.node(host.hostname)) is not None and member.online:
-            return RescueFacts(node=member.name, at=view.at, cluster=view.cluster)
-        dead = await dead_node(self.old_system, host, member)
-        node = member.name if member is not None else node_name(host, dead.settings)
+        if (entry := view.cluster.node(host.hostname)) is not None and entry.online:
+            return RescueFacts(node=entry.name, at=view.at, cluster=view.cluster)
+        dead = await dead_node(self.old_system, host, entry)
+        node = entry.name if entry is not None else node_name(host, dead.settings)
         last_known_guests = read(node_readings.everyone).get(host.hostname, Reading()).guests
-        others = {*known, *(one.vmid for one in last_known_guests)}
+        others = {*known, *(guest.vmid for guest in last_known_guests)}
         stored, reader = await RecoveryReader.open(partial(run_on, admin), view, node, others, dead=dead)
         memory.storages = reader.storages
         stored = await _before_unfinished_moves(reader, stored)
-        reader = evolve(reader, is_rescue=True, opened=memory.opened, vmids=tuple(one.vmid for one in stored))
+        reader = evolve(
+            reader, is_rescue=True, opened=memory.opened, vmids=tuple(guest.vmid for guest in stored)
+        )
         return await self.facts(
-            host, request, stored, reader, {one.vmid for one in last_known_guests if one.was_off}
+            host, request, stored, reader, {guest.vmid for guest in last_known_guests if guest.was_off}
         )
 
     async def facts(
@@ -97,7 +113,12 @@ class RescueReader:
         stopped: Collection[int],
         among: Sequence[StoredGuest] = (),
     ) -> RescueFacts:
-        """Without signs of life. Plans with one `among` ask the same questions. Raises `ClusterFailed`."""
+        """Collect the rescue facts for the guests in `stored`: disks, backups and the survivors' resources.
+
+        Signs of life are not included. `stopped` are the guests that were off. The survivors are queried for
+        the guests in `among`, if given, so that plans with the same `among` share their queries. Raises
+        `ClusterFailed`.
+        """
         admin, read, view, node = self.old_system.admin, self.old_system.store.read, reader.view, reader.node
         assert view.cluster is not None, "a rescue is in a cluster"
         offers: list[Offers | NoAnswer] = []
@@ -107,24 +128,24 @@ class RescueReader:
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(ask_survivors)
-            guests = await _stranded(reader, stored, request, stopped)
+            guests = await _affected_guests(reader, stored, request, stopped)
             present, unread = await _present(reader, guests)
             jobs = await reader.probe.ask(view.online, read_bound_jobs, node)
         if isinstance(offered := offers[0], NoAnswer):
             raise ClusterFailed(offered.reason)
         if isinstance(jobs, NoAnswer):
             unread[f"which backup jobs only run on {node}"], jobs = jobs.reason, ()
-        tasks = {one.vmid: one for one in read(lambda db: guest_orders.of(db, host.id))}
+        tasks = {task.vmid: task for task in read(lambda db: guest_orders.of(db, host.id))}
         return RescueFacts(
             node=node,
             at=view.at,
             cluster=view.cluster,
-            guests=[evolve(one, task=tasks.get(one.vmid)) for one in guests],
+            guests=[evolve(guest, task=tasks.get(guest.vmid)) for guest in guests],
             storages=reader.storages,
             servers=reader.servers,
             layout=reader.layout,
             offers=offered,
-            closed=read(partial(_closed, nodes=view.online)),
+            closed=read(partial(_closed_nodes, nodes=view.online)),
             present=present,
             corosync_conf=await read_conf(admin, avoid=node) if view.cluster.has_lowered_votes else "",
             backup_jobs=jobs,
@@ -132,22 +153,27 @@ class RescueReader:
         )
 
     async def _offers(self, reader: RecoveryReader, guests: Sequence[StoredGuest]) -> Offers | NoAnswer:
+        """Query the online nodes for what they can offer these guests: capacity, devices and free space."""
         nodes = reader.view.online
         snippets = frozenset(
-            it for one in guests for it in one.config.snippets if not reader.has_died(it, reader.node)
+            snippet
+            for guest in guests
+            for snippet in guest.config.snippets
+            if not reader.has_died(snippet, reader.node)
         )
         if isinstance(offers := await reader.probe.ask(nodes, read_offers, snippets), NoAnswer):
             return offers
-        # Other paths are never taken along, and a look at one on a dead share would hang.
+        # Other paths are never taken along, and probing one on a dead share would hang.
         paths = {
-            it.path
-            for one in guests
-            for it in one.config.paths()
-            if it.is_common or it.path.startswith("/dev/")
+            path.path
+            for guest in guests
+            for path in guest.config.paths()
+            if path.is_common or path.path.startswith("/dev/")
         }
         capacities = await read_capacities(self.old_system.admin.open_node, nodes, offers.snippets, paths)
 
         async def free(place: tuple[str, str]) -> int | NoAnswer | None:
+            """Return the free bytes of a (node, storage) pair, or None if the storage is dead or inactive."""
             node, storage = place
             if reader.has_died(storage, node):
                 return None
@@ -157,18 +183,19 @@ class RescueReader:
 
         places = [place for place in offers.members.room if place[0] in nodes]
         answers = list(zip(places, await each(free, places), strict=True))
-        room = {place: usable(it) for place, it in answers if isinstance(it, int)}
+        room = {place: usable(answer) for place, answer in answers if isinstance(answer, int)}
         members = evolve(
             offers.members,
             capacities=capacities,
             room=room,
             inactive=frozenset(places).difference(room),
-            shared=frozenset(name for name, it in reader.storages.items() if it.is_shared),
+            shared=frozenset(name for name, storage in reader.storages.items() if storage.is_shared),
         )
         return evolve(offers, members=members, unread={**offers.unread, **_unread(answers)})
 
 
 async def _room_if_active(run: remains.Run, storage: str) -> int | None:
+    """Return the free bytes of a storage, or None if it is inactive."""
     try:
         return await read_free_space(run, storage)
     except Inactive:
@@ -176,24 +203,33 @@ async def _room_if_active(run: remains.Run, storage: str) -> int | None:
 
 
 def _unread(answers: Sequence[tuple[tuple[str, str], object]]) -> dict[str, str]:
-    return {f"{name} on {node}": it.reason for (node, name), it in answers if isinstance(it, NoAnswer)}
+    """Return the reasons of the queries that got no answer, keyed by "NAME on NODE"."""
+    return {
+        f"{name} on {node}": answer.reason for (node, name), answer in answers if isinstance(answer, NoAnswer)
+    }
 
 
 async def _before_unfinished_moves(
     reader: RecoveryReader, stored: Sequence[StoredGuest]
 ) -> list[StoredGuest]:
-    """The operation waits for an earlier attempt, or takes it back. Raises `ClusterFailed`."""
-    found = await reader.probe.ask(reader.view.online, move_config.read_unfinished, reader.node)
-    if isinstance(found, NoAnswer):
-        raise ClusterFailed(found.reason)
-    guests = {one.vmid: one for one in (*stored, *(it.guest for it in found if not it.has_ended))}
+    """Return the guests by ID, those with an unfinished move as they were configured before that move.
+
+    The operation waits for such an earlier attempt, or reverts it. Raises `ClusterFailed`.
+    """
+    moves = await reader.probe.ask(reader.view.online, move_config.read_unfinished, reader.node)
+    if isinstance(moves, NoAnswer):
+        raise ClusterFailed(moves.reason)
+    guests = {guest.vmid: guest for guest in (*stored, *(move.guest for move in moves if not move.has_ended))}
     return [guests[vmid] for vmid in sorted(guests)]
 
 
-async def _stranded(
+async def _affected_guests(
     reader: RecoveryReader, guests: Sequence[StoredGuest], request: RescueRequest, stopped: Collection[int]
 ) -> list[AffectedGuest]:
-    async def look(guest: StoredGuest) -> AffectedGuest:
+    """Find out for each guest what is left of its disks, which backups it has, and whether it was off."""
+
+    async def examine(guest: StoredGuest) -> AffectedGuest:
+        """Read what is left of one guest, list its backups if it needs one, and decide if it was off."""
         found = await reader.fate(guest, request.choice(guest.vmid).backup)
         listed, _ = (
             ([], []) if found.guest.is_whole or found.guest.runs else await list_backups(reader, guest)
@@ -205,17 +241,21 @@ async def _stranded(
 
     async with trio.open_nursery() as nursery:
         for guest in guests:
-            nursery.start_soon(reader.disks, guest)  # Its look then finds the answers ready.
-        await read_ahead(reader, [one for one in guests if one.node == reader.node])
-    return await each(look, guests)
+            nursery.start_soon(reader.disks, guest)  # `examine` then finds the answers ready.
+        await read_ahead(reader, [guest for guest in guests if guest.node == reader.node])
+    return await each(examine, guests)
 
 
 async def _present(
     reader: RecoveryReader, guests: Sequence[AffectedGuest]
 ) -> tuple[frozenset[tuple[str, str]], dict[str, str]]:
-    """Also returns where it could not look."""
+    """Return the (node, name) pairs where an online node has a CD image or shared directory of a guest.
+
+    Guests that run are skipped. The second result maps the places that could not be queried to the reason.
+    """
 
     async def has(place: tuple[str, str]) -> bool | NoAnswer:
+        """Whether the node of a (node, name) pair has that volume, or has that path on a network share."""
         node, name = place
         if reader.has_died(name, node):
             return False
@@ -227,21 +267,33 @@ async def _present(
         listed = await reader.probe.ask([node], remains.read_volumes, storage.storage)
         return listed if isinstance(listed, NoAnswer) else name in listed
 
-    waiting = [one for one in guests if not one.guest.runs]
+    waiting = [guest for guest in guests if not guest.guest.runs]
     names = {
-        it.name for one in waiting for it in one.guest.volumes if it.is_path and it.place is Place.SHARED
+        volume.name
+        for guest in waiting
+        for volume in guest.guest.volumes
+        if volume.is_path and volume.place is Place.SHARED
     }
-    names |= {it.name for one in waiting for it in one.stored.config.volumes() if ":iso/" in it.name}
+    names |= {
+        volume.name for guest in waiting for volume in guest.stored.config.volumes() if ":iso/" in volume.name
+    }
     places = [(node, name) for node in reader.view.online for name in names]
     answers = list(zip(places, await each(has, places), strict=True))
     return frozenset(place for place, found in answers if found is True), _unread(answers)
 
 
-def _closed(db: Db, nodes: Sequence[str]) -> dict[str, str]:
+def _closed_nodes(db: Db, nodes: Sequence[str]) -> dict[str, str]:
+    """Return why each of these nodes takes no guests now, such as maintenance or a running operation.
+
+    Nodes that take guests are left out.
+    """
     away = Away.read(db)
     emptied = away.emptied_by_operator(
-        [name for name, it in node_readings.everyone(db).items() if it.ha_maintenance]
+        [name for name, reading in node_readings.everyone(db).items() if reading.ha_maintenance]
     )
     away = evolve(away, in_maintenance=emptied)
-    busy = {one.hostname: f"{one.hostname} is busy with {one.noun} {one.id}" for one in operations.active(db)}
+    busy = {
+        operation.hostname: f"{operation.hostname} is busy with {operation.noun} {operation.id}"
+        for operation in operations.active(db)
+    }
     return {node: why for node in nodes if (why := away.takes_no_guests(node) or busy.get(node.lower()))}

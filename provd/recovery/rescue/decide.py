@@ -26,7 +26,11 @@ from provd.recovery.rescue.sources import copies
 
 
 def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
-    """Raises `Invalid`."""
+    """Build the rescue plan from the facts: the checks, and a target and source for each guest.
+
+    The plan has only a blocking check if the cluster is unreadable, or if the node is online, or unknown and
+    without guests. Raises `Invalid` if the request does not fit the facts.
+    """
     plan = RescuePlan(node=facts.node, at=facts.at, request=request, checks=())
     name, cluster = facts.node.lower(), facts.cluster
     if isinstance(cluster, str):
@@ -60,6 +64,7 @@ def decide(facts: RescueFacts, request: RescueRequest) -> RescuePlan:
 
 
 def _other_nodes(name: str, cluster: Cluster) -> Iterator[Check]:
+    """Yield a warning if other nodes are offline too, since the plan keeps no room for their guests."""
     if others := cluster.without_node(name).offline:
         message = f"Also offline: {listed(others)}. This plan keeps no room for the guests there."
         yield warning(
@@ -68,6 +73,7 @@ def _other_nodes(name: str, cluster: Cluster) -> Iterator[Check]:
 
 
 def _backup_jobs(facts: RescueFacts) -> Iterator[Check]:
+    """Yield a warning if some backup jobs run only on the dead node, and so miss the rescued guests."""
     if facts.backup_jobs and facts.guests:
         jobs = one_line(listed(facts.backup_jobs))
         yield warning(
@@ -78,7 +84,10 @@ def _backup_jobs(facts: RescueFacts) -> Iterator[Check]:
 
 
 def _unread(facts: RescueFacts) -> Iterator[Check]:
-    """It does not block, because the guests are down meanwhile."""
+    """Yield a warning that lists what provd could not read for the plan.
+
+    It does not block, because the guests are down meanwhile.
+    """
     if facts.guests and (unread := sorted({**facts.offers.unread, **facts.unread}.items())):
         yield warning(
             "unread",
@@ -89,129 +98,160 @@ def _unread(facts: RescueFacts) -> Iterator[Check]:
 
 
 def _check_request(facts: RescueFacts, request: RescueRequest) -> None:
-    known, chosen = {one.vmid: one for one in facts.guests}, [one.vmid for one in request.guests]
+    """Raise `Invalid` if the request names an unknown guest, target, volume or backup, or a guest twice.
+
+    A backup for a guest whose disks have survived is refused too.
+    """
+    known, chosen = {guest.vmid: guest for guest in facts.guests}, [choice.vmid for choice in request.guests]
     for field, vmids in (("leave_out", request.leave_out), ("guests", chosen)):
-        if strangers := [str(vmid) for vmid in vmids if vmid not in known]:
-            raise Invalid(f"{facts.node} has no guest {listed(strangers)}", field)
+        if unknown := [str(vmid) for vmid in vmids if vmid not in known]:
+            raise Invalid(f"{facts.node} has no guest {listed(unknown)}", field)
     if len(set(chosen)) < len(chosen):
         raise Invalid("name each guest only once", "guests")
-    for choice in (one for one in request.guests if one.vmid not in request.leave_out):
+    for choice in (choice for choice in request.guests if choice.vmid not in request.leave_out):
         if choice.target.lower() not in ("", *map(str.lower, facts.survivors)):
             message = f"“{one_line(choice.target)}” is no running node. These are: {listed(facts.survivors)}"
             raise Invalid(message, "guests")
-        one = known[choice.vmid]
-        if keys := sorted(choice.storages.keys() - {it.key for it in one.stored.disks}):
-            raise Invalid(f"guest {one.vmid} has no volume “{one_line(keys[0])}”", "guests")
-        if not choice.backup or (one.guest.has_moved and (one.guest.is_whole or one.guest.runs)):
+        affected = known[choice.vmid]
+        if keys := sorted(choice.storages.keys() - {disk.key for disk in affected.stored.disks}):
+            raise Invalid(f"guest {affected.vmid} has no volume “{one_line(keys[0])}”", "guests")
+        if not choice.backup or (
+            affected.guest.has_moved and (affected.guest.is_whole or affected.guest.runs)
+        ):
             continue
-        if one.guest.is_whole:
+        if affected.guest.is_whole:
             raise Invalid(
-                f"the disks of guest {one.vmid} have survived, so provd restores no backup", "guests"
+                f"the disks of guest {affected.vmid} have survived, so provd restores no backup", "guests"
             )
-        may_exist = choice.backup.partition(":")[0] in one.guest.unsearched
-        if not may_exist and choice.backup not in {it.volume for it in one.backups}:
-            raise Invalid(f"guest {one.vmid} has no backup “{one_line(choice.backup)}”", "guests")
+        may_exist = choice.backup.partition(":")[0] in affected.guest.unsearched
+        if not may_exist and choice.backup not in {backup.volume for backup in affected.backups}:
+            raise Invalid(f"guest {affected.vmid} has no backup “{one_line(choice.backup)}”", "guests")
 
 
 @frozen(kw_only=True)
 class _Candidate:
+    """A guest that has a copy to come from, with its options on each surviving node."""
+
     affected: AffectedGuest
     options: Mapping[str, Option]
     refused: Mapping[str, str]
-    """Also has the nodes of `options` that the owner has not chosen."""
+    """Why each node cannot take the guest. It includes the nodes of `options` that were not chosen."""
     starts: bool
     starts_for: tuple[int, ...]
+    """The guests that need this one, for which it is started although it was off."""
     overcommits: bool
     depth: int
-    """It is higher than that of each server for which it waits."""
+    """The guest's rank in the start order. It is higher than that of each server it waits for."""
 
 
 def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, ...]:
-    """If a server finds no place, its clients may need another source, and take no room without one."""
-    found = {one.vmid: row for one in facts.guests if (row := explain.settled(one, request))}
+    """Plan each guest of the dead node: where it goes and from which copy, or why it stays.
+
+    If a server fits on no node, the others are planned again without it: its clients may need another source,
+    and take no room without one. Guests with a target come first, servers before their clients.
+    """
+    rows = {guest.vmid: row for guest in facts.guests if (row := explain.settled(guest, request))}
     if request.only_chosen:
-        chosen = {*found, *(one.vmid for one in request.guests)}
+        chosen = {*rows, *(choice.vmid for choice in request.guests)}
         free = (
             _guests(facts, RescueRequest(leave_out=request.leave_out))
             if len(chosen) < len(facts.guests)
             else ()
         )
-        shown = {one.vmid: one for one in free}
-        found |= {
-            one.vmid: explain.unconfirmed(one, shown[one.vmid])
-            for one in facts.guests
-            if one.vmid not in chosen
+        shown = {guest.vmid: guest for guest in free}
+        rows |= {
+            guest.vmid: explain.unconfirmed(guest, shown[guest.vmid])
+            for guest in facts.guests
+            if guest.vmid not in chosen
         }
     while True:
-        candidates = _candidates(facts, request, [one for one in facts.guests if one.vmid not in found])
+        candidates = _candidates(facts, request, [guest for guest in facts.guests if guest.vmid not in rows])
         placed = _place(facts, candidates)
         stuck = [
-            it for it in placed if it.way is Way.STAYS and candidates[it.guest.vmid].affected.guest.serves
+            place
+            for place in placed
+            if place.way is Way.STAYS and candidates[place.guest.vmid].affected.guest.serves
         ]
         if not stuck:
             break
-        found[stuck[0].guest.vmid] = _row(facts, candidates[stuck[0].guest.vmid], stuck[0], {})
-    for place in sorted(placed, key=lambda it: candidates[it.guest.vmid].depth):
-        found[place.guest.vmid] = _row(facts, candidates[place.guest.vmid], place, found)
-    rest = [explain.without_source(facts, one, request) for one in facts.guests if one.vmid not in found]
+        rows[stuck[0].guest.vmid] = _row(facts, candidates[stuck[0].guest.vmid], stuck[0], {})
+    for place in sorted(placed, key=lambda place: candidates[place.guest.vmid].depth):
+        rows[place.guest.vmid] = _row(facts, candidates[place.guest.vmid], place, rows)
+    rest = [explain.without_source(facts, guest, request) for guest in facts.guests if guest.vmid not in rows]
     return tuple(
-        sorted([*found.values(), *rest], key=lambda it: (not it.target, 0 if it.target else it.vmid))
+        sorted([*rows.values(), *rest], key=lambda row: (not row.target, 0 if row.target else row.vmid))
     )
 
 
 def _candidates(
     facts: RescueFacts, request: RescueRequest, guests: Sequence[AffectedGuest]
 ) -> dict[int, _Candidate]:
-    """Those with a source. A guest only counts on servers from an earlier round, so there is no cycle."""
-    found: dict[int, _Candidate] = {}
-    wanted = [one for one in facts.guests if one.vmid not in request.leave_out]
-    waiting = {one.vmid: one.guest.waits_for for one in wanted if not one.was_off or not one.guest.backup}
+    """Return the guests that have a copy to come from, by ID, with servers before their clients.
+
+    A guest only relies on servers from an earlier round, so there is no cycle.
+    """
+    candidates: dict[int, _Candidate] = {}
+    wanted = [guest for guest in facts.guests if guest.vmid not in request.leave_out]
+    waiting = {
+        guest.vmid: guest.guest.waits_for for guest in wanted if not guest.was_off or not guest.guest.backup
+    }
 
     def add(group: Sequence[AffectedGuest]) -> bool:
-        earlier = dict(found)
-        for one in group:
-            if one.vmid not in found and (new := _candidate(facts, request, one, earlier, waiting)):
-                found[one.vmid] = new
-        return len(found) > len(earlier)
+        """Add the guests of `group` that have a source by now, and return whether any was added."""
+        earlier = dict(candidates)
+        for guest in group:
+            if guest.vmid not in candidates and (new := _candidate(facts, request, guest, earlier, waiting)):
+                candidates[guest.vmid] = new
+        return len(candidates) > len(earlier)
 
-    while add([one for one in guests if one.guest.serves]):
+    while add([guest for guest in guests if guest.guest.serves]):
         pass
     add(guests)
-    return found
+    return candidates
 
 
 def _candidate(
     facts: RescueFacts,
     request: RescueRequest,
-    one: AffectedGuest,
+    affected: AffectedGuest,
     earlier: Mapping[int, _Candidate],
     waiting: Mapping[int, Collection[int]],
 ) -> _Candidate | None:
-    choice = request.choice(one.vmid)
-    coming = [vmid for vmid, it in earlier.items() if it.starts]
+    """Work out a guest's rescue options on every surviving node, or return None if it has no usable copy.
+
+    `earlier` are the candidates that come before it. `waiting` maps guests to the servers they wait for.
+    """
+    choice = request.choice(affected.vmid)
+    coming = [vmid for vmid, candidate in earlier.items() if candidate.starts]
     whole = [
         vmid
         for vmid in coming
         if any(not real_losses(option.losses) for option in earlier[vmid].options.values())
     ]
-    sources = copies(facts, one, coming, whole)
-    if choice.backup and not one.guest.is_whole:
-        sources = [evolve(it, backup=choice.backup) for it in sources if it.source is Source.BACKUP]
+    sources = copies(facts, affected, coming, whole)
+    if choice.backup and not affected.guest.is_whole:
+        sources = [
+            evolve(source, backup=choice.backup) for source in sources if source.source is Source.BACKUP
+        ]
     elif request.only_chosen and choice.target:
         # The confirmed plan has shown no backup, so none takes the place of newer data.
-        sources = [it for it in sources if not it.backup]
-        if not any(set(it.lacks) <= set(choice.without) for it in sources):
-            sources = [it for it in copies(facts, one, coming, coming) if not it.backup]
+        sources = [source for source in sources if not source.backup]
+        if not any(set(source.lacks) <= set(choice.without) for source in sources):
+            sources = [source for source in copies(facts, affected, coming, coming) if not source.backup]
     if not sources:
         return None
-    starts_for = tuple(vmid for vmid, servers in waiting.items() if one.was_off and one.vmid in servers)
-    starts = not one.guest.is_template and (not one.was_off or bool(starts_for))
-    each = {node: best_option(facts, one, sources, choice, node, starts=starts) for node in facts.survivors}
-    refused = {node: it for node, it in each.items() if isinstance(it, str)}
-    others = [node for node in each if choice.target.lower() not in ("", node.lower())]
+    starts_for = tuple(
+        vmid for vmid, servers in waiting.items() if affected.was_off and affected.vmid in servers
+    )
+    starts = not affected.guest.is_template and (not affected.was_off or bool(starts_for))
+    by_node = {
+        node: best_option(facts, affected, sources, choice, node, starts=starts) for node in facts.survivors
+    }
+    refused = {node: option for node, option in by_node.items() if isinstance(option, str)}
+    others = [node for node in by_node if choice.target.lower() not in ("", node.lower())]
     return _Candidate(
-        affected=one,
-        options={node: it for node, it in each.items() if isinstance(it, Option)},
+        affected=affected,
+        options={node: option for node, option in by_node.items() if isinstance(option, Option)},
         refused=refused | dict.fromkeys(others, f"{choice.target} was chosen"),
         starts=starts,
         starts_for=starts_for,
@@ -221,13 +261,19 @@ def _candidate(
 
 
 def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence[Placement]:
+    """Assign the candidates to the surviving nodes, taking capacity and HA rules into account."""
     rules = facts.offers.members.services
-    each = [_migration(candidate, rules.get(vmid, Affinity())) for vmid, candidate in candidates.items()]
-    return placement.plan(evolve(facts.offers.members, each=each), facts.survivors)
+    migrations = [
+        _migration(candidate, rules.get(vmid, Affinity())) for vmid, candidate in candidates.items()
+    ]
+    return placement.plan(evolve(facts.offers.members, each=migrations), facts.survivors)
 
 
 def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
-    """Return why HA would not recover it on some nodes. It follows priorities, not free memory."""
+    """Return, by node, why HA would not recover the guest there. HA follows priorities, not free memory.
+
+    The result is empty unless the guest is managed by HA, has all its disks and has not moved.
+    """
     if not (guest.is_whole and guest.is_managed_by_ha) or guest.has_moved:
         return {}
     highest = max(map(rules.priority, nodes), default=0)
@@ -235,44 +281,57 @@ def _passed_over_by_ha(guest: GuestCondition, nodes: Collection[str], rules: Aff
     return {node: f"its HA rule prefers {listed(preferred)}" for node in nodes if node not in preferred}
 
 
-def _migration(one: _Candidate, rules: Affinity) -> Migration:
-    guest, status = one.affected.guest, "running" if one.starts else "stopped"
-    options = {node: it for node, it in one.options.items() if node not in one.refused}
-    roles = [list(Role).index(it.role) + len(Role) * (it.proof is Proof.NAME) for it in guest.serves]
+def _migration(candidate: _Candidate, rules: Affinity) -> Migration:
+    """Convert a candidate to the input of the placement planner: allowed nodes, memory and priority."""
+    guest, status = candidate.affected.guest, "running" if candidate.starts else "stopped"
+    options = {node: option for node, option in candidate.options.items() if node not in candidate.refused}
+    roles = [
+        list(Role).index(server.role) + len(Role) * (server.proof is Proof.NAME) for server in guest.serves
+    ]
     try:
-        memory, obstacle = one.affected.stored.config.memory if one.starts else 0, ""
+        memory, obstacle = candidate.affected.stored.config.memory if candidate.starts else 0, ""
     except ValueError:
         memory, obstacle = 0, "its setting `memory` is no number"
     return Migration(
         guest=Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status=status),
         nodes=frozenset(options),
-        refused={**one.refused, **_passed_over_by_ha(guest, options, rules)},
+        refused={**candidate.refused, **_passed_over_by_ha(guest, options, rules)},
         needs=Needs(memory=memory),
         obstacle=obstacle,
-        overcommits=one.overcommits,
+        overcommits=candidate.overcommits,
         turn=(
-            not one.affected.has_its_room,
-            not one.starts,
+            not candidate.affected.has_its_room,
+            not candidate.starts,
             not (guest.is_whole and guest.is_managed_by_ha),  # HA takes its room without asking.
             not roles,
-            one.depth,
+            candidate.depth,
             min(roles, default=0),
-            guest.vmid if one.overcommits else 0,  # These come last, in an order that a confirmation keeps.
-            all(it.needs_consent for it in options.values()),
+            guest.vmid
+            if candidate.overcommits
+            else 0,  # These come last, in an order that a confirmation keeps.
+            all(option.needs_consent for option in options.values()),
         ),
         drawbacks={node: (*option.drawbacks, -rules.priority(node)) for node, option in options.items()},
-        restored={node: it.volumes for node, it in options.items()},
+        restored={node: option.volumes for node, option in options.items()},
     )
 
 
 def _row(
-    facts: RescueFacts, one: _Candidate, place: Placement, before: Mapping[int, PlannedGuest]
+    facts: RescueFacts, candidate: _Candidate, place: Placement, before: Mapping[int, PlannedGuest]
 ) -> PlannedGuest:
+    """Build a guest's row of the plan from its placement. `before` has the rows of its servers."""
     if place.way is Way.STAYS:
-        row = explain.without_place(facts, one.affected, place)
+        row = explain.without_place(facts, candidate.affected, place)
     else:
-        option = one.options[place.target]
-        row = explain.placed(facts, one.affected, option, place, [before[vmid] for vmid in option.copy.after])
+        option = candidate.options[place.target]
+        row = explain.placed(
+            facts, candidate.affected, option, place, [before[vmid] for vmid in option.copy.after]
+        )
     row = evolve(row, needs_overcommit=place.needs_overcommit or bool(place.shortages))
-    starts = one.starts and bool(row.target)
-    return evolve(row, targets=tuple(one.options), starts=starts, starts_for=one.starts_for if starts else ())
+    starts = candidate.starts and bool(row.target)
+    return evolve(
+        row,
+        targets=tuple(candidate.options),
+        starts=starts,
+        starts_for=candidate.starts_for if starts else (),
+    )

@@ -28,63 +28,81 @@ BACKUPS_OFFERED = 30
 _AGAIN = "Then start the rescue again."
 
 
-def settled(one: AffectedGuest, request: RescueRequest) -> PlannedGuest | None:
-    """None: it needs a place."""
-    guest = one.guest
+def settled(affected: AffectedGuest, request: RescueRequest) -> PlannedGuest | None:
+    """Return the plan's row for a guest that needs no target, or None if it needs one.
+
+    Such a guest is on a running node already, is left out, is on another offline node, or has a lock that
+    forbids a rescue.
+    """
+    guest = affected.guest
     if guest.runs:
-        return _row(one, Verdict.DONE, f"It runs on {guest.node}.")
-    needs_start = (one.task or guest.ha_state) and not one.was_off and not guest.is_template
-    if guest.is_node_online and not (needs_start if guest.is_whole else one.task or guest.ha_state):
-        return _row(one, Verdict.DONE, f"It is on {guest.node}.")
-    if one.vmid in request.leave_out:
-        return _row(one, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_managed_by_ha else "")
+        return _row(affected, Verdict.DONE, f"It runs on {guest.node}.")
+    needs_start = (affected.task or guest.ha_state) and not affected.was_off and not guest.is_template
+    if guest.is_node_online and not (needs_start if guest.is_whole else affected.task or guest.ha_state):
+        return _row(affected, Verdict.DONE, f"It is on {guest.node}.")
+    if affected.vmid in request.leave_out:
+        return _row(
+            affected, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_managed_by_ha else ""
+        )
     if guest.has_moved and not guest.is_node_online:
         advice = f"Start that node, or run `provd host rescue {guest.node.lower()}`. {MAY_STAY_OFF}."
-        return _row(one, Verdict.CANNOT_COME, f"It is on {guest.node}, which is offline too.", advice)
-    if (lock := one.stored.config.settings.get("lock")) not in (None, "create", "suspended", *STALE_LOCKS):
+        return _row(affected, Verdict.CANNOT_COME, f"It is on {guest.node}, which is offline too.", advice)
+    if (lock := affected.stored.config.settings.get("lock")) not in (
+        None,
+        "create",
+        "suspended",
+        *STALE_LOCKS,
+    ):
         message = f"It has the lock `{one_line(lock or '')}`, so its disks may be half changed."
-        advice = f"If you accept that, remove the line `lock` from {_file(one)} on a running node. {_AGAIN}"
-        return _row(one, Verdict.CANNOT_COME, message, advice)
+        path = _config_path(affected)
+        advice = f"If you accept that, remove the line `lock` from {path} on a running node. {_AGAIN}"
+        return _row(affected, Verdict.CANNOT_COME, message, advice)
     return None
 
 
-def unconfirmed(one: AffectedGuest, possible: PlannedGuest) -> PlannedGuest:
+def unconfirmed(affected: AffectedGuest, possible: PlannedGuest) -> PlannedGuest:
+    """Return the row for a guest that stays because it was not in the confirmed plan.
+
+    If its `possible` row says that it cannot come anyway, that row is returned.
+    """
     if possible.verdict is Verdict.CANNOT_COME:
         return possible
-    return _row(one, Verdict.CANNOT_COME, "It was not in the confirmed plan.", "Start the rescue again.")
+    return _row(affected, Verdict.CANNOT_COME, "It was not in the confirmed plan.", "Start the rescue again.")
 
 
-def without_place(facts: RescueFacts, one: AffectedGuest, place: Placement) -> PlannedGuest:
-    choices = "another node or backup" if one.backups[1:] else "another node"
+def without_place(facts: RescueFacts, affected: AffectedGuest, place: Placement) -> PlannedGuest:
+    """Return the row for a guest that no node can take, with the reason and advice."""
+    choices = "another node or backup" if affected.backups[1:] else "another node"
     is_writable = isinstance(facts.cluster, str) or facts.cluster.quorate
     advice = (
         f"Give a node what it lacks, stop or leave out other guests, or choose {choices}. "
-        f"To let it run with less memory or fewer cores, edit {_file(one)} on a running node"
+        f"To let it run with less memory or fewer cores, edit {_config_path(affected)} on a running node"
         f"{'' if is_writable else ', once that has quorum'}. {_AGAIN}"
     )
     if place.needs_overcommit:
         advice += (
             " If it really uses much less than its full size, let it overcommit instead: "
-            f"in the dialog, or with `--overcommit {one.vmid}`."
+            f"in the dialog, or with `--overcommit {affected.vmid}`."
         )
     message = f"No node can take it: {place.reason}."
-    if one.guest.is_managed_by_ha:
+    if affected.guest.is_managed_by_ha:
         message += " HA still tries to recover it, even on a node that is too small."
-    return _row(one, Verdict.CANNOT_COME, message, advice)
+    return _row(affected, Verdict.CANNOT_COME, message, advice)
 
 
-def without_source(facts: RescueFacts, one: AffectedGuest, request: RescueRequest) -> PlannedGuest:
-    guest, replace = one.guest, f"`provd host replace {facts.node.lower()}`"
+def without_source(facts: RescueFacts, affected: AffectedGuest, request: RescueRequest) -> PlannedGuest:
+    """Return the row for a guest that has no usable copy on a running node, with advice for its case."""
+    guest, replace = affected.guest, f"`provd host replace {facts.node.lower()}`"
     awaited = guest.disks_wait_for or guest.backups_wait_for
-    if servers := dict.fromkeys(str(it) for it in awaited if it.vmid != one.vmid):
+    if servers := dict.fromkeys(str(server) for server in awaited if server.vmid != affected.vmid):
         advice = f"It needs {listed(servers)}, which this plan does not bring up. See `provd manual servers`."
         if guest.backup is not None:
             advice += f" Until then, you can restore {guest.backup.volume} under a new ID in Proxmox VE."
-    elif request.choice(one.vmid).backup:
+    elif request.choice(affected.vmid).backup:
         advice = "Choose another backup, or none."
     elif awaited:
         advice = f"Its disks in {facts.node} can be reached again after {replace}."
-    elif any(it.place is Place.UNREACHABLE for it in guest.volumes):
+    elif any(volume.place is Place.UNREACHABLE for volume in guest.volumes):
         advice = f"Bring that storage back, and check it with `pvesm status`. {_AGAIN}"
     elif guest.restore_obstacle:
         advice = f"{guest.restore_obstacle} {_AGAIN}"
@@ -95,28 +113,36 @@ def without_source(facts: RescueFacts, one: AffectedGuest, request: RescueReques
             "If you have a backup, add its storage to a running node, and start the rescue again. "
             f"Otherwise keep the disks of {facts.node}, and try to repair it."
         )
-        if any(it.place in (Place.DATA_DISK, Place.UNKNOWN) for it in guest.volumes):
+        if any(volume.place in (Place.DATA_DISK, Place.UNKNOWN) for volume in guest.volumes):
             advice += f" {replace} brings back what is on its data disks."
-    message = f"No running node has a usable copy of it. {one.found.message}"
-    return _row(one, Verdict.CANNOT_COME, message, advice)
+    message = f"No running node has a usable copy of it. {affected.found.message}"
+    return _row(affected, Verdict.CANNOT_COME, message, advice)
 
 
 def placed(
-    facts: RescueFacts, one: AffectedGuest, option: Option, place: Placement, servers: Sequence[PlannedGuest]
+    facts: RescueFacts,
+    affected: AffectedGuest,
+    option: Option,
+    place: Placement,
+    servers: Sequence[PlannedGuest],
 ) -> PlannedGuest:
+    """Return the row for a guest that has a target: its verdict, source, losses and notes.
+
+    `servers` are the rows of the guests that must run before it.
+    """
     copy, verdict = option.copy, Verdict.COMES
-    if option.needs_consent or any(it.verdict is Verdict.NEEDS_CONSENT for it in servers):
+    if option.needs_consent or any(server.verdict is Verdict.NEEDS_CONSENT for server in servers):
         verdict = Verdict.NEEDS_CONSENT
-    elif one.guest.is_managed_by_ha and one.guest.is_whole and not option.losses:
+    elif affected.guest.is_managed_by_ha and affected.guest.is_whole and not option.losses:
         verdict = Verdict.BY_HA  # Even a CD image counts here, because HA does not eject it.
-    notes = [*_about_guest(one.guest, servers), *_about_copy(facts, one, option, place)]
+    notes = [*_about_guest(affected.guest, servers), *_about_copy(facts, affected, option, place)]
     if place.shortages:
         notes.append(
             f"It overcommits: at its full size, {', and '.join(place.shortages)}. "
             "If that runs out, other guests there can crash or lose data."
         )
     return evolve(
-        _row(one, verdict, " ".join(notes)),
+        _row(affected, verdict, " ".join(notes)),
         source=copy.source,
         target=place.target,
         data_at=copy.at,
@@ -128,21 +154,27 @@ def placed(
 
 
 def _about_guest(guest: GuestCondition, servers: Sequence[PlannedGuest]) -> Iterator[str]:
-    if jobs := dict.fromkeys(one.job for one in guest.serves if one.proof is not Proof.NAME):
+    """Yield notes on the guest's roles, on HA, and on servers that return with missing or older data."""
+    if jobs := dict.fromkeys(role.job for role in guest.serves if role.proof is not Proof.NAME):
         yield f"It is {' and '.join(jobs)}."
     if guest.is_managed_by_ha and not guest.has_moved:
         yield "provd waits for HA, which can choose another node."
-    holders = {one.vmid for one in (*guest.disks_wait_for, *guest.backups_wait_for) if one.role in HOLD_DATA}
-    for server in (one for one in servers if one.vmid in holders):
+    holders = {
+        server.vmid for server in (*guest.disks_wait_for, *guest.backups_wait_for) if server.role in HOLD_DATA
+    }
+    for server in (server for server in servers if server.vmid in holders):
         if keys := [loss.key for loss in real_losses(server.losses)]:
             yield f"Guest {server.vmid} comes without {listed(keys)}, so it may lack the data of this guest."
         elif server.source is not Source.SHARED:
             yield f"Guest {server.vmid} comes from a {server.source}, so its restored disks have older data."
 
 
-def _about_copy(facts: RescueFacts, one: AffectedGuest, option: Option, place: Placement) -> Iterator[str]:
-    guest, copy, storages = one.guest, option.copy, dict(place.storages)
-    lost = {it.key for it in option.losses}
+def _about_copy(
+    facts: RescueFacts, affected: AffectedGuest, option: Option, place: Placement
+) -> Iterator[str]:
+    """Yield notes on the copy that the guest comes from: newer copies, changed storages and lack of space."""
+    guest, copy, storages = affected.guest, option.copy, dict(place.storages)
+    lost = {loss.key for loss in option.losses}
     yield from in_older_backups({key: backup for key, backup in guest.older.items() if key in lost})
     if copy.source is Source.SHARED:
         return
@@ -155,27 +187,34 @@ def _about_copy(facts: RescueFacts, one: AffectedGuest, option: Option, place: P
     if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:
         lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""
         yield f"{guest.replica.node} has a newer replica{lacks}."
-    for disk in one.stored.disks:
+    for disk in affected.stored.disks:
         if storages.get(disk.key, disk.storage) != disk.storage:
             yield f"It gets {disk.key} on the storage {storages[disk.key]}."
             if is_detour(facts, disk, storages[disk.key]):
                 yield f"Its return may need a storage that both {place.target} and {facts.node} have."
             if is_subvolume(disk) and not stays_subvolume(disk, facts.storages[storages[disk.key]]):
                 yield f"If its files need more space without compression, provd enlarges {disk.key}."
-    if copy.backup and (missing := missing_room(facts, one.stored, guest.backup, place.target, storages)):
+    if copy.backup and (
+        missing := missing_room(facts, affected.stored, guest.backup, place.target, storages)
+    ):
         yield f"The restore can fail. {missing}"
-    if kept := [it.key for it in guest.volumes if it.is_found and it.key not in lost]:
+    if kept := [volume.key for volume in guest.volumes if volume.is_found and volume.key not in lost]:
         yield f"It keeps the current data of {listed(kept)}."
-    if twice := [it.key for it in guest.volumes if it.place is Place.DATA_DISK and it.key not in lost]:
+    if twice := [
+        volume.key for volume in guest.volumes if volume.place is Place.DATA_DISK and volume.key not in lost
+    ]:
         yield f"A data disk of {facts.node} may have newer data of {listed(twice)}, which provd keeps."
 
 
-def _row(one: AffectedGuest, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
-    backups = dict.fromkeys(BackupChoice(it.volume, it.at) for it in one.backups if not it.defect)
+def _row(affected: AffectedGuest, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
+    """Build a plan row without a target, which lists the guest's intact backups to choose from."""
+    backups = dict.fromkeys(
+        BackupChoice(backup.volume, backup.at) for backup in affected.backups if not backup.defect
+    )
     return PlannedGuest(
-        vmid=one.vmid,
-        kind=one.guest.kind,
-        name=one.guest.name,
+        vmid=affected.vmid,
+        kind=affected.guest.kind,
+        name=affected.guest.name,
         verdict=verdict,
         message=message,
         advice=advice,
@@ -183,5 +222,6 @@ def _row(one: AffectedGuest, verdict: Verdict, message: str, advice: str = "") -
     )
 
 
-def _file(one: AffectedGuest) -> str:
-    return one.stored.file_on(one.stored.node)
+def _config_path(affected: AffectedGuest) -> str:
+    """Return the path of the guest's configuration file."""
+    return affected.stored.file_on(affected.stored.node)

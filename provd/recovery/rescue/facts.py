@@ -23,8 +23,10 @@ class AffectedGuest:
 
     stored: StoredGuest
     found: GuestRecovery
+    """What provd has found of the guest's disks, replicas and backups."""
     backups: Sequence[ListedBackup] = ()
     task: GuestTask | None = None
+    """The guest's entry on the host's task list, if it has one."""
     was_off: bool = False
     has_its_room: bool = False
     """The forecast assumes that HA or an earlier rescue has placed it."""
@@ -35,21 +37,26 @@ class AffectedGuest:
 
     @property
     def guest(self) -> GuestCondition:
+        """Return the guest's observed condition, such as its volumes and copies."""
         return self.found.guest
 
 
 @frozen
 class Share:
+    """A network share, and where the dead node had mounted it."""
+
     source: str
     mount_point: str
 
 
 @frozen(kw_only=True)
 class RescueFacts:
+    """What provd knows about a dead node, its guests and the surviving nodes when it plans a rescue."""
+
     node: str
     at: datetime
     cluster: Cluster | str
-    """A text says why provd could not read the cluster."""
+    """The cluster, or a text that says why provd could not read it."""
     life: SignsOfLife = field(factory=SignsOfLife)
     guests: Sequence[AffectedGuest] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)
@@ -57,22 +64,25 @@ class RescueFacts:
     layout: ClusterLayout = field(factory=ClusterLayout)
     offers: Offers = field(factory=Offers)
     closed: Mapping[str, str] = field(factory=dict)
-    """Why a running member takes no guest, by its name."""
+    """Why a running node takes no guests, by its name."""
     present: frozenset[tuple[str, str]] = frozenset()
-    """Nodes, each with a CD image or a shared directory of a guest that it has."""
+    """The (node, name) pairs where a node has a guest's CD image or shared directory."""
     corosync_conf: str = ""
-    """It is only read if the survivors have quorum without a majority."""
+    """The text of corosync.conf. It is only read if the survivors have quorum without a majority."""
     backup_jobs: Sequence[str] = ()
-    """Those that are known to run only on the dead node."""
+    """The backup jobs that are known to run only on the dead node."""
     unread: Mapping[str, str] = field(factory=dict)
-    """What the plan had to do without, with the reason."""
+    """What provd could not read for the plan, with the reason."""
 
     @property
     def survivors(self) -> list[str]:
-        return [] if isinstance(self.cluster, str) else [one.name for one in self.cluster.nodes if one.online]
+        """Return the names of the online nodes, or none if the cluster could not be read."""
+        return (
+            [] if isinstance(self.cluster, str) else [node.name for node in self.cluster.nodes if node.online]
+        )
 
     def share_of(self, path: str) -> Share | None:
-        """Return the share that has this path, if it outlives the dead node."""
+        """Return the surviving network share that holds this path of the dead node, or None."""
         location = locate_path(path, self.node, self.layout)
         if not location.share or location.is_exported_by(self.node):
             return None
@@ -80,8 +90,10 @@ class RescueFacts:
         return Share(mount.source or mount.server, location.share) if mount.server else None
 
     def is_configured(self, node: str, storage: str) -> bool:
-        found = self.storages.get(storage)
-        return found is not None and found.is_on(node) and not found.disable
+        """Whether the storage is defined for this node and is not disabled."""
+        definition = self.storages.get(storage)
+        return definition is not None and definition.is_on(node) and not definition.disable
 
     def is_active(self, node: str, storage: str) -> bool:
+        """Whether the storage is enabled on this node and is not reported as inactive there."""
         return self.is_configured(node, storage) and (node, storage) not in self.offers.members.inactive

@@ -16,9 +16,10 @@ POLL_SECONDS = 1.0
 
 
 async def lower_votes(context: Context, *, declared_off: bool) -> None:
-    """The owner has allowed it. Nothing undoes it, because HA would reset a node without quorum.
+    """Lower the expected votes so that the survivors regain quorum, and wait until they have it.
 
-    Raises `ClusterFailed`.
+    It does nothing if they have quorum, and first checks again that the node is dead. The owner has allowed
+    it. Nothing undoes it, because HA would reset a node without quorum. Raises `ClusterFailed`.
     """
     admin, node = context.services.admin, context.node
     if (await admin.cluster(None, avoid=node)).quorate:

@@ -1,4 +1,4 @@
-"""What another node lacks for a guest, apart from its disks."""
+"""Finds what another node lacks to run a guest, apart from its disks."""
 
 import re
 from collections.abc import Iterator
@@ -22,7 +22,10 @@ _LEVEL_FLAGS = frozenset({"sse4_2", "aes", "avx2", "avx512f"})
 
 
 def lacking(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -> Iterator[Loss]:
-    """The guest can come without these. A key can be named more than once."""
+    """Yield a loss for each setting, such as a passed-through device, that cannot work on `node`.
+
+    The guest can be rescued without these settings. A key can occur more than once.
+    """
     found = list(_lacking_lines(facts, config, node, has))
     yield from (loss for _, loss in found)
     lost, kept = {line for line, _ in found}, config.without([loss.key for _, loss in found]).raw
@@ -33,9 +36,10 @@ def lacking(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -
 def _lacking_lines(
     facts: RescueFacts, config: GuestConfig, node: str, has: Capacity
 ) -> Iterator[tuple[tuple[str, str], Loss]]:
+    """Yield each configuration line that cannot work on `node`, as (key, value), together with its loss."""
     for key, value in dict.fromkeys((*config.settings.items(), *config.raw)):
         line, needs = _parsed(key, value)
-        reasons = [f"{node} lacks {one}" for one in needs.missing(has.processor, has, live=False)]
+        reasons = [f"{node} lacks {feature}" for feature in needs.missing(has.processor, has, live=False)]
         reasons += [
             *_ports(facts, line, key, node),
             *_paths(facts, line, node, has),
@@ -46,13 +50,20 @@ def _lacking_lines(
 
 @lru_cache(maxsize=256)
 def _parsed(key: str, value: str) -> tuple[GuestConfig, Needs]:
-    """Each line is compared with each node."""
+    """Parse one configuration line, and return it with what it needs of a node, except CPU type and paths.
+
+    It is cached, because each line is compared with each node.
+    """
     line = GuestConfig.parse(f"{key}: {value}")
     return line, evolve(line.needs(0), cpu_type="", paths=frozenset())
 
 
 def _ports(facts: RescueFacts, line: GuestConfig, key: str, node: str) -> Iterator[str]:
-    """The same address on another node is another device, which can be the controller of its own disks."""
+    """Yield why a passed-through USB, PCI, serial or parallel device is not available on `node`.
+
+    Only mapped devices can move. The same address on another node is another device, which can be the
+    controller of its own disks.
+    """
     if (port := _PORT.fullmatch(key)) is None:
         return
     options = line.options(key, "host")
@@ -64,31 +75,33 @@ def _ports(facts: RescueFacts, line: GuestConfig, key: str, node: str) -> Iterat
 
 
 def _paths(facts: RescueFacts, line: GuestConfig, node: str, has: Capacity) -> Iterator[str]:
-    for one in line.paths():
-        if one.is_mapped:
-            if (node, one.path) not in facts.offers.mappings:
-                yield f"the mapping {one.path.removeprefix('dir:')} has no directory on {node}"
-        elif not one.is_common and not _NAMES_ONE_DEVICE.match(one.path):
-            yield f"{one.path} belongs to {facts.node}"
-        elif one.path not in has.paths and not (one.optional and one.is_common):
-            yield f"{node} lacks {one.path}"
+    """Yield why each host path or directory mapping in this line is not available on `node`."""
+    for path in line.paths():
+        if path.is_mapped:
+            if (node, path.path) not in facts.offers.mappings:
+                yield f"the mapping {path.path.removeprefix('dir:')} has no directory on {node}"
+        elif not path.is_common and not _NAMES_ONE_DEVICE.match(path.path):
+            yield f"{path.path} belongs to {facts.node}"
+        elif path.path not in has.paths and not (path.optional and path.is_common):
+            yield f"{node} lacks {path.path}"
 
 
 def _drives(facts: RescueFacts, line: GuestConfig, node: str) -> Iterator[str]:
-    for one in line.volumes():
-        if not one.is_cdrom or one.name == "none":
+    """Yield why each CD drive, CD image or cloud-init drive in this line is not available on `node`."""
+    for drive in line.volumes():
+        if not drive.is_cdrom or drive.name == "none":
             continue
-        if not one.storage:
-            yield f"{one.name} is a drive or file of {facts.node}"
-        elif ":iso/" in one.name:
-            if (node, one.name) not in facts.present:
-                yield f"{node} cannot read the CD image {one.name}, so that drive is empty"
-        elif not facts.is_active(node, one.storage):
-            yield f"{node} lacks the storage {one.storage} of its cloud-init drive"
+        if not drive.storage:
+            yield f"{drive.name} is a drive or file of {facts.node}"
+        elif ":iso/" in drive.name:
+            if (node, drive.name) not in facts.present:
+                yield f"{node} cannot read the CD image {drive.name}, so that drive is empty"
+        elif not facts.is_active(node, drive.storage):
+            yield f"{node} lacks the storage {drive.storage} of its cloud-init drive"
 
 
 def idle_images(guest: StoredGuest) -> set[str]:
-    """Return the keys of the drives with a CD image, unless the guest tries that before its boot disk."""
+    """Return the keys of the drives with a CD image that the guest does not try before its boot disk."""
     if not (disk := boot_disk(guest)):
         return set()
     drives = {volume.key for volume in guest.config.volumes() if volume.is_cdrom and ":iso/" in volume.name}
@@ -100,7 +113,10 @@ def idle_images(guest: StoredGuest) -> set[str]:
 
 
 def why_too_weak(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -> str:
-    """For a virtual machine. A container simply gets fewer cores."""
+    """Return why the node's CPU cannot run this VM (cores or features), or an empty string if it can.
+
+    Containers need no such check: they simply get fewer cores.
+    """
     sockets, cores = (config.settings.get(key, "1") for key in ("sockets", "cores"))
     needed = int(sockets) * int(cores) if (sockets + cores).isdecimal() else 1
     if needed > facts.offers.cores.get(node, needed):
@@ -111,4 +127,4 @@ def why_too_weak(facts: RescueFacts, config: GuestConfig, node: str, has: Capaci
     needs = Needs(cpu_type=config.needs(0).cpu_type)
     vendors = (name for name, types in _VENDORS.items() if re.search(types, needs.cpu_type))
     old = evolve(has.processor, vendor=next(vendors, has.processor.vendor), flags=_LEVEL_FLAGS)
-    return "".join(f"{node} lacks {one}" for one in needs.missing(old, has, live=False))
+    return "".join(f"{node} lacks {feature}" for feature in needs.missing(old, has, live=False))

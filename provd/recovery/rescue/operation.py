@@ -1,4 +1,4 @@
-"""Carries out what an operator has chosen for guests on a host's list. The host itself may be dead."""
+"""The operation that starts or restores the chosen guests of a host. The host itself may be dead."""
 
 from collections.abc import Iterator
 
@@ -25,11 +25,16 @@ from provd.store.host_changes import Change
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: RescueOptions
 ) -> None:
+    """Validate the guest orders when the operation starts, and store them with their initial progress.
+
+    Raises `Invalid` for empty or duplicate orders. Raises `Conflict` if an action is not possible, or if
+    another rescue is still restoring onto the target.
+    """
     orders = options.orders
     is_empty = not orders.guests and not orders.lower_expected_votes
-    if is_empty or len({one.vmid for one in orders.guests}) < len(orders.guests):
+    if is_empty or len({order.vmid for order in orders.guests}) < len(orders.guests):
         raise Invalid("name at least one guest, and each only once", "guests")
-    findings = {one.vmid: one.finding for one in guest_orders.of(change.db, host.id)}
+    findings = {task.vmid: task.finding for task in guest_orders.of(change.db, host.id)}
     receiving = guest_progress.receiving(change.db)
     running = {guest.vmid for guest in options.already_running}
     pending = [order for order in orders.guests if order.vmid not in running]
@@ -42,15 +47,16 @@ def _start(
                 f"or choose another node for guest {order.vmid}"
             )
     guest_orders.put_orders(change.db, operation.id, orders)
-    waiting = (GuestProgress(one.vmid, GuestStage.WAITING, one.target) for one in pending)
+    waiting = (GuestProgress(order.vmid, GuestStage.WAITING, order.target) for order in pending)
     guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
-    chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)
+    chosen = ", ".join(f"{order.vmid} ({order.action})" for order in orders.guests)
     work = f"starts or restores these guests: {chosen}" if chosen else "lowers the expected votes"
     message = f"{operation.started_by} {work}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
 def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> None:
+    """Raise `Conflict` unless the guest is on the host's task list and the ordered action is possible."""
     if finding is None:
         raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
     if not finding.accepts(order.action, order.backup):
@@ -59,6 +65,10 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
 
 
 async def _recover(context: Context) -> str:
+    """Lower the expected votes if ordered, start or restore the ordered guests, and return their IDs.
+
+    Raises `ClusterFailed` at the end if any guest has failed or stays behind.
+    """
     read, operation = context.store.read, context.operation.id
     orders = read(lambda db: guest_orders.orders(db, operation))
     declared_off = orders.old_system_is_off and confirmation.is_recent(context.operation)
@@ -66,22 +76,23 @@ async def _recover(context: Context) -> str:
         is_off = declared_off and not await confirmation.why_ended(context)
         await lower_votes(context, declared_off=is_off)
     problems = await carry_out(context, orders.guests, declared_off=declared_off)
-    ordered = [one.vmid for one in orders.guests]
+    ordered = [order.vmid for order in orders.guests]
     again = f"To do what is left, run `provd host rescue {context.host.hostname}`."
-    advice = [again] if problems and any(one.target for one in orders.guests) else []
+    advice = [again] if problems and any(order.target for order in orders.guests) else []
     progress = read(lambda db: guest_progress.of(db, operation))
-    for one in progress:
-        if one.vmid not in ordered:
-            problems.append(f"guest {one.vmid} stays behind: {one.detail.removesuffix('.')}")
+    for guest in progress:
+        if guest.vmid not in ordered:
+            problems.append(f"guest {guest.vmid} stays behind: {guest.detail.removesuffix('.')}")
     if problems:
         await context.report(Event.GUEST_NOT_STARTED, "; ".join(problems), Level.WARNING)
-        done = ", ".join(str(one.vmid) for one in progress if one.stage is GuestStage.DONE)
+        done = ", ".join(str(guest.vmid) for guest in progress if guest.stage is GuestStage.DONE)
         good = f"These guests are done: {done}. " if done else ""
         raise ClusterFailed(f"{good}{capitalized('; '.join(problems))}.", advice=advice)
     return ", ".join(map(str, ordered))
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield sentences that tell the owner what a cancellation of this step leaves behind."""
     yield "A restore or a start that has begun continues in Proxmox VE."
     if context.has_unfinished(unfinished.SETTLE_RESCUE.name):
         yield f"If such a restore fails, its guest goes back to {context.node}."
@@ -89,7 +100,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
     yield "Guests that do not run stay on the list."
 
 
-# It fails instead of leaving a leftover, because the list has what is left to do.
+# It fails instead of leaving an unfinished step, because the task list has what is left to do.
 RECOVER_GUESTS = Step(
     name="recover_guests",
     title="Start or restore the guests",

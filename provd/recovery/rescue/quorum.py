@@ -14,9 +14,10 @@ from provd.recovery.replace.checks import QUORUM, has_quorum
 
 
 def quorum_for_rescue(name: str, cluster: Cluster, *, may_lower: bool, conf: str = "") -> Check:
-    """Unlike a replacement, a rescue changes no membership, so votes that were set by hand are enough.
+    """Check whether the survivors have quorum for a rescue, or can get it by lowering the expected votes.
 
-    `conf` is the text of corosync.conf.
+    Unlike a replacement, a rescue changes no membership, so votes that were set by hand are enough. `conf` is
+    the text of corosync.conf.
     """
     if cluster.is_frozen:
         advice = "Check `systemctl status corosync` on each node. It has probably stopped on one."
@@ -45,7 +46,10 @@ def quorum_for_rescue(name: str, cluster: Cluster, *, may_lower: bool, conf: str
 
 
 def _by_hand(name: str, cluster: Cluster) -> str:
-    """provd cannot tell whether the other missing votes serve a part of the cluster that it does not see."""
+    """Return advice on regaining quorum manually when more than the dead node's vote is missing.
+
+    provd cannot tell whether the other missing votes serve a part of the cluster that it does not see.
+    """
     others = [*cluster.without_node(name).offline, *([] if cluster.qdevice_online else ["the QDevice"])]
     return (
         f"Bring {listed(others) or 'more votes'} back. {MAY_STAY_OFF}. "
@@ -57,12 +61,15 @@ def _by_hand(name: str, cluster: Cluster) -> str:
 
 
 def _second_quorum(cluster: Cluster) -> str:
-    """Nodes that have quorum before they meet the survivors still believe that the guests are theirs."""
-    offline = [one for one in cluster.nodes if not one.online]
-    if sum(one.votes for one in offline) < cluster.quorum:
+    """Return a warning if the offline nodes could form a quorum of their own, or else an empty string.
+
+    Nodes that have quorum before they meet the survivors still believe that the guests are theirs.
+    """
+    offline = [node for node in cluster.nodes if not node.online]
+    if sum(node.votes for node in offline) < cluster.quorum:
         return ""
-    if mighty := next((one.name for one in offline if one.votes >= cluster.quorum), ""):
-        return _starts_alone(mighty)
+    if dominant := next((node.name for node in offline if node.votes >= cluster.quorum), ""):
+        return _starts_alone(dominant)
     return (
         f"{listed(cluster.offline)} have quorum together, and could start the guests a second time. "
         "Start one of them, and the next only when that is online."
@@ -70,6 +77,7 @@ def _second_quorum(cluster: Cluster) -> str:
 
 
 def _starts_alone(name: str) -> str:
+    """Return the warning that this node has quorum alone, and could start the guests a second time."""
     return (
         f"{name} has quorum alone, so its old system could start the guests a second time. "
         "Do not start it again: replace it."

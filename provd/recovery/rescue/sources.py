@@ -14,100 +14,139 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.recovery.rescue.facts import AffectedGuest, RescueFacts
 
 FRESH = timedelta(hours=26)
-"""A guest with a backup that is so new does not wait for a server that may have a newer one."""
+"""A guest with a backup younger than this does not wait for a server that may have a newer one."""
 
 
 @frozen(kw_only=True)
 class Copy:
+    """A source of a guest's data for a rescue: shared storage, a replica or a backup."""
+
     source: Source
     at: datetime | None = None
     backup: str = ""
     restored: Sequence[str] = ()
-    """The keys of volumes, like the next one."""
+    """The keys of the volumes that are restored from the backup."""
     lacks: Sequence[str] = ()
+    """The keys of the volumes that this copy does not have."""
     nodes: Collection[str] | None = None
-    """Those that can read it. None: all that have the storages of its disks."""
+    """The nodes that can read the copy. None means all that have the storages of the guest's disks."""
     after: tuple[int, ...] = ()
+    """The IDs of the servers that must run first."""
 
     @property
     def is_chosen_later(self) -> bool:
+        """Whether this stands for a backup that provd can only pick once its server is back."""
         return self.source is Source.BACKUP and not self.backup
 
 
 def copies(
-    facts: RescueFacts, one: AffectedGuest, coming: Collection[int], whole: Collection[int]
+    facts: RescueFacts, affected: AffectedGuest, coming: Collection[int], whole: Collection[int]
 ) -> list[Copy]:
-    """The servers in `coming` run before it, and those in `whole` have all their disks and devices."""
-    guest, after = one.guest, _awaited(one.guest.disks_wait_for, coming)
-    if guest.is_unfinished or (not after and any(it.place is Place.UNREACHABLE for it in guest.volumes)):
+    """Return the sources from which the guest can be rescued with its boot disk.
+
+    The servers in `coming` run before it, and those in `whole` have all their disks and devices. Backups on a
+    server that is still down count only if no reachable copy is good enough.
+    """
+    guest, after = affected.guest, _awaited(affected.guest.disks_wait_for, coming)
+    if guest.is_unfinished or (
+        not after and any(volume.place is Place.UNREACHABLE for volume in guest.volumes)
+    ):
         return []
     volumes = [
-        evolve(it, place=Place.SHARED) if it.place is Place.UNREACHABLE else it for it in guest.volumes
+        evolve(volume, place=Place.SHARED) if volume.place is Place.UNREACHABLE else volume
+        for volume in guest.volumes
     ]
     guest = evolve(guest, volumes=volumes)
-    found = [it for it in _at_hand(facts, one, guest) if boot_disk(one.stored) not in it.lacks]
-    if not any(_is_enough(it, one, facts.at) for it in found):
-        later = _later(facts, one, guest, whole if found else coming)
-        found += [it for it in later if boot_disk(one.stored) not in it.lacks]
-    return [evolve(it, after=tuple(sorted({*after, *it.after}))) for it in found]
+    found = [
+        copy
+        for copy in _reachable_copies(facts, affected, guest)
+        if boot_disk(affected.stored) not in copy.lacks
+    ]
+    if not any(_is_enough(copy, affected, facts.at) for copy in found):
+        later = _awaited_backups(facts, affected, guest, whole if found else coming)
+        found += [copy for copy in later if boot_disk(affected.stored) not in copy.lacks]
+    return [evolve(copy, after=tuple(sorted({*after, *copy.after}))) for copy in found]
 
 
-def _at_hand(facts: RescueFacts, one: AffectedGuest, guest: GuestCondition) -> Iterator[Copy]:
-    yield Copy(source=Source.SHARED, lacks=[it.key for it in guest.volumes if not it.is_found])
+def _reachable_copies(facts: RescueFacts, affected: AffectedGuest, guest: GuestCondition) -> Iterator[Copy]:
+    """Yield the sources that need no backup server to return: shared disks, a replica and a backup."""
+    yield Copy(source=Source.SHARED, lacks=[volume.key for volume in guest.volumes if not volume.is_found])
     if (replica := guest.replica) is not None:
         yield Copy(source=Source.REPLICA, at=replica.at, lacks=guest.replica_lacks, nodes=[replica.node])
     if (backup := guest.backup) is not None and not guest.restore_obstacle:
-        holders = {it.node for it in one.backups if it.volume == backup.volume} - {""}
+        holders = {listed.node for listed in affected.backups if listed.volume == backup.volume} - {""}
         nodes = holders or [
-            it for it in facts.survivors if facts.is_active(it, backup.volume.partition(":")[0])
+            node for node in facts.survivors if facts.is_active(node, backup.volume.partition(":")[0])
         ]
-        yield from (evolve(it, at=backup.at, backup=backup.volume) for it in _restore(guest, nodes))
+        yield from (evolve(copy, at=backup.at, backup=backup.volume) for copy in _restore(guest, nodes))
 
 
-def _is_enough(copy: Copy, one: AffectedGuest, at: datetime) -> bool:
-    """What no backup has, like a bind mount, is no reason to pass over a fresh copy."""
-    guest, is_fresh = one.guest, copy.at is None or at - copy.at < FRESH
+def _is_enough(copy: Copy, affected: AffectedGuest, at: datetime) -> bool:
+    """Whether this copy is recent or complete enough not to wait for a backup server that is down.
+
+    Data that no backup has, like a bind mount, is no reason to pass over a recent copy.
+    """
+    guest, is_fresh = affected.guest, copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh
     # HA moves a guest to its replica before the server is back.
-    is_as_good = (is_fresh or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(backed_up(one.stored))
+    is_as_good = (is_fresh or guest.is_managed_by_ha) and set(copy.lacks).isdisjoint(
+        backed_up(affected.stored)
+    )
     return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
-def _later(
-    facts: RescueFacts, one: AffectedGuest, guest: GuestCondition, coming: Collection[int]
+def _awaited_backups(
+    facts: RescueFacts, affected: AffectedGuest, guest: GuestCondition, coming: Collection[int]
 ) -> Iterator[Copy]:
-    """Nobody can open this backup yet, so the configuration tells which volumes it should have."""
+    """Yield a placeholder for a backup on a storage whose server is among the `coming` guests.
+
+    Nobody can open this backup yet, so the configuration tells which volumes it should have.
+    """
     storages, after = [], set[int]()
     for storage in guest.unsearched:
         needed = {
-            it.vmid for it in (*facts.servers.of_storage(storage), *facts.servers.on_the_way_to(storage))
+            server.vmid
+            for server in (*facts.servers.of_storage(storage), *facts.servers.on_the_way_to(storage))
         }
-        if awaited := _awaited([it for it in guest.backups_wait_for if it.vmid in needed], coming):
+        if awaited := _awaited(
+            [server for server in guest.backups_wait_for if server.vmid in needed], coming
+        ):
             storages.append(storage)
             after.update(awaited)
     if storages:
-        expected = Backup("", facts.at, frozenset(backed_up(one.stored)))
-        nodes = [node for node in facts.survivors if any(facts.is_configured(node, it) for it in storages)]
-        yield from (evolve(it, after=tuple(after)) for it in _restore(evolve(guest, backup=expected), nodes))
+        expected = Backup("", facts.at, frozenset(backed_up(affected.stored)))
+        nodes = [
+            node
+            for node in facts.survivors
+            if any(facts.is_configured(node, storage) for storage in storages)
+        ]
+        yield from (
+            evolve(copy, after=tuple(after)) for copy in _restore(evolve(guest, backup=expected), nodes)
+        )
 
 
 def _restore(guest: GuestCondition, nodes: Collection[str]) -> Iterator[Copy]:
+    """Yield the guest's backup as a source for `nodes`, if it restores a volume and none is in doubt."""
     work = split_volumes(guest, elsewhere=True)
     if work.restored and not work.doubtful:
         yield Copy(source=Source.BACKUP, restored=work.restored, lacks=work.lacking, nodes=nodes)
 
 
 def _awaited(servers: Sequence[Server], coming: Collection[int]) -> list[int]:
-    """Empty unless each job gets a server. One of two name servers is enough."""
-    there = [one for one in servers if one.vmid in coming]
-    is_enough = len({(it.role, it.storage, it.path) for it in there}) == len(
-        {(it.role, it.storage, it.path) for it in servers}
+    """Return the IDs of the `servers` that are coming, or an empty list unless they cover every role.
+
+    One of two DNS servers is enough.
+    """
+    there = [server for server in servers if server.vmid in coming]
+    is_enough = len({(server.role, server.storage, server.path) for server in there}) == len(
+        {(server.role, server.storage, server.path) for server in servers}
     )
-    return [one.vmid for one in there] if is_enough else []
+    return [server.vmid for server in there] if is_enough else []
 
 
 def backed_up(guest: StoredGuest) -> list[str]:
+    """Return the keys of the guest's disks that vzdump includes in a backup."""
     if guest.kind == "lxc":
-        return [one.key for one in guest.disks if one.key == "rootfs" or (one.storage and one.backup)]
-    return [one.key for one in guest.disks if is_true(guest.config.options(one.key).get("backup", "1"))]
+        return [disk.key for disk in guest.disks if disk.key == "rootfs" or (disk.storage and disk.backup)]
+    return [disk.key for disk in guest.disks if is_true(guest.config.options(disk.key).get("backup", "1"))]

@@ -1,4 +1,4 @@
-"""Plans the rescue of a dead member's guests, and starts it. Its step is in `kinds/guests.py`."""
+"""Plans the rescue of a dead node's guests, and starts it. Its step is in `operation.py`."""
 
 from contextlib import suppress
 from functools import partial
@@ -29,50 +29,65 @@ from provd.store.recovery import failback
 
 @frozen(eq=False)
 class Rescues:
+    """The entry point for planning and starting rescues, and for ordering actions on single guests."""
+
     fleet: Fleet
     reader: RescueReader
     operations: Operations
 
     async def plan(self, host_id: HostId, request: RescueRequest) -> RescuePlan:
-        """It changes nothing. Raises `Invalid` and `NotFound`."""
+        """Return the rescue plan as a dry run, with a blocker if the host is busy.
+
+        It changes nothing. Raises `Invalid` and `NotFound`.
+        """
         plan = decide(await self._facts(host_id, request), request)
         if busy := self.fleet.store.read(lambda db: operations.busy(db, hosts.get(db, host_id))):
             return evolve(plan, checks=(impossible("operation", f"{busy}."), *plan.checks))
         return plan
 
     async def start(self, host_id: HostId, request: RescueRequest, by: str) -> tuple[Operation, RescuePlan]:
-        """Raises `BlockedByChecks`, `Conflict`, `Invalid` and `NotFound`, like the next one."""
+        """Plan the rescue and start it. Return the operation and the plan.
+
+        Raises `BlockedByChecks`, `Conflict`, `Invalid` and `NotFound`.
+        """
         facts = await self._facts(host_id, request)
         plan = decide(facts, request)
         return await self._start(host_id, facts, plan, plan.orders(), by), plan
 
     async def order(self, host_id: HostId, orders: GuestOrders, by: str) -> Operation:
-        """For single guests on the host's list. None gets a target without a plan."""
-        moved = [one for one in orders.guests if one.target or one.action is GuestAction.RESCUE]
-        plain = tuple(evolve(one, storages={}, after=()) for one in orders.guests if one not in moved)
+        """Start an operation that carries out orders for single guests on the host's task list.
+
+        Guests that go to another node are planned and checked as in a rescue. Raises `BlockedByChecks`,
+        `Conflict`, `Invalid` and `NotFound`.
+        """
+        moved = [order for order in orders.guests if order.target or order.action is GuestAction.RESCUE]
+        plain = tuple(evolve(order, storages={}, after=()) for order in orders.guests if order not in moved)
         if not moved:
             running = await self._already_running(host_id, orders)
             options = RescueOptions(orders=evolve(orders, guests=plain), already_running=running)
             return await self.operations.start(host_id, Kind.GUESTS, by, options)
         request = RescueRequest(
             guests=tuple(
-                GuestChoice(vmid=one.vmid, target=one.target, backup=one.backup, without=one.without)
-                for one in moved
+                GuestChoice(vmid=order.vmid, target=order.target, backup=order.backup, without=order.without)
+                for order in moved
             ),
             old_system_is_off=orders.old_system_is_off,
             lower_expected_votes=orders.lower_expected_votes,
         )
         facts = await self._facts(host_id, request)
-        others = {one.vmid for one in facts.guests} - {one.vmid for one in moved}
+        others = {order.vmid for order in facts.guests} - {guest.vmid for guest in moved}
         plan = decide(facts, evolve(request, leave_out=tuple(others)))
-        planned = {one.vmid: one for one in plan.orders().guests}
-        for one in (it for it in moved if it.action is not GuestAction.RESCUE and it.vmid in planned):
-            if one.action is not planned[one.vmid].action:
+        planned = {order.vmid: order for order in plan.orders().guests}
+        for order in (
+            order for order in moved if order.action is not GuestAction.RESCUE and order.vmid in planned
+        ):
+            if order.action is not planned[order.vmid].action:
                 raise Conflict(
-                    f"guest {one.vmid} gets to {one.target} with “{planned[one.vmid].action}” or “rescue”"
+                    f"guest {order.vmid} gets to {order.target} "
+                    f"with “{planned[order.vmid].action}” or “rescue”"
                 )
-            planned[one.vmid] = evolve(
-                planned[one.vmid], start=one.start or one.action is not GuestAction.RESTORE
+            planned[order.vmid] = evolve(
+                planned[order.vmid], start=order.start or order.action is not GuestAction.RESTORE
             )
         return await self._start(host_id, facts, plan, evolve(orders, guests=(*planned.values(), *plain)), by)
 
@@ -89,25 +104,33 @@ class Rescues:
         return tuple(running)
 
     async def _facts(self, host_id: HostId, request: RescueRequest) -> RescueFacts:
+        """Read the rescue facts of a host, including the guests that it is known to have had."""
         known = self.fleet.store.read(lambda db: {*known_guests(db, host_id), *failback.of(db, host_id)})
         return await self.reader.collect(self.fleet.host(host_id), request, known)
 
     async def _start(
         self, host_id: HostId, facts: RescueFacts, plan: RescuePlan, orders: GuestOrders, by: str
     ) -> Operation:
-        if blockers := [one for one in plan.checks if one.blocks]:
-            reasons = " ".join(f"{one.message} {one.advice}" for one in blockers)
+        """Start the rescue operation for a plan, and add the affected guests to the host's task list.
+
+        Raises `BlockedByChecks` if a check blocks, and `Conflict` if the plan has nothing to do.
+        """
+        if blockers := [check for check in plan.checks if check.blocks]:
+            reasons = " ".join(f"{check.message} {check.advice}" for check in blockers)
             raise BlockedByChecks(f"The guests of {plan.node} cannot be rescued now. {reasons}", blockers)
-        behind = [one for one in plan.guests if one.stays_behind]
+        behind = [guest for guest in plan.guests if guest.stays_behind]
         if not plan.has_work:
-            reasons = " ".join(f"Guest {one.vmid} stays. {one.why_it_stays}" for one in behind)
+            reasons = " ".join(f"Guest {guest.vmid} stays. {guest.why_it_stays}" for guest in behind)
             raise Conflict(reasons or f"no guest of {plan.node} is left to rescue")
 
         def list_guests(change: Change) -> Host:
+            """Add the affected guests to the host's task list, and return the host."""
             host = hosts.get(change.db, host_id)
-            record(change, host_id, [one.found for one in facts.guests], adds=True, provisional=True)
+            record(change, host_id, [guest.found for guest in facts.guests], adds=True, provisional=True)
             return host
 
-        failed = tuple(GuestProgress(one.vmid, GuestStage.FAILED, detail=one.why_it_stays) for one in behind)
+        failed = tuple(
+            GuestProgress(guest.vmid, GuestStage.FAILED, detail=guest.why_it_stays) for guest in behind
+        )
         options = RescueOptions(orders=orders, stay_behind=failed)
         return await self.operations.start_on(list_guests, Kind.GUESTS, by, options)

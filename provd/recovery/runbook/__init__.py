@@ -1,1 +1,4 @@
-"""The recovery sheet: one page for the day when the dashboard is gone too."""
+"""Writes the recovery sheet: a printable runbook for a failure that takes the dashboard down too.
+
+The forecast on which it is based is in `provd/recovery/forecast`. Its page is in `provd/web/recovery`.
+"""

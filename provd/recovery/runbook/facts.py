@@ -1,4 +1,4 @@
-"""What a recovery sheet is made from. All of it is stored, so it needs no running node."""
+"""The facts from which a recovery sheet is made. All of them are stored, so no node has to run."""
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
@@ -13,41 +13,51 @@ from provd.store.admin.self_backup import Place
 
 @frozen
 class NodeFacts:
+    """One node's recovery forecast, and the values needed to install it again."""
+
     forecast: NodeForecast
     installer: SheetFacts
     reached_at: str = ""
-    """provd knows this address also without saved settings."""
+    """The address at which provd reaches the node. It is known even without a configuration backup."""
 
     @property
     def name(self) -> str:
-        """As commands take it."""
+        """Return the node's name in lower case, as commands take it."""
         return self.forecast.node.lower()
 
     @property
     def ip(self) -> str:
+        """Return the node's saved IP address, else the one where provd reaches it, else "ADDRESS"."""
         return str(self.installer.address.cidr.ip) if self.installer.address else self.reached_at or "ADDRESS"
 
     def stops(self, name: str) -> bool:
-        """Whether its death is known to have the effect with that name."""
+        """Whether the forecast is sure that the node's death has the effect with this name."""
         return bool(self.severities(name) - {Severity.UNKNOWN})
 
     def severities(self, name: str) -> set[Severity]:
-        effects = (it for one in self.forecast.scenarios for it in (*one.stops, *one.obstacles))
-        return {one.severity for one in effects if one.name == name}
+        """Return the severities of the named side effect or obstacle in the node's failure scenarios."""
+        effects = (
+            effect
+            for scenario in self.forecast.scenarios
+            for effect in (*scenario.stops, *scenario.obstacles)
+        )
+        return {effect.severity for effect in effects if effect.name == name}
 
 
 @frozen(kw_only=True)
 class ClusterFacts:
+    """Everything that the recovery sheet says about a cluster."""
+
     at: datetime
     name: str
     dashboard: str
     ssh_port: int
     nodes: Sequence[NodeFacts]
     size: int
-    """The number of its nodes, including those that are no hosts."""
+    """The number of nodes in the cluster, including those that are not registered as hosts."""
     servers: Sequence[Server]
-    """In the order in which they start."""
+    """The infrastructure guests, in the order in which they start."""
     homes: Mapping[int, str]
     """The node of each guest."""
     copies: Sequence[Place]
-    """Those that have a verified copy of provd."""
+    """The places that hold a verified backup of provd."""

@@ -1,4 +1,4 @@
-"""Words the recovery sheet. It quotes no error and no configuration file, because those can have secrets."""
+"""Writes the recovery sheet. It quotes no error and no configuration file, which can contain secrets."""
 
 import re
 from collections import defaultdict
@@ -53,6 +53,7 @@ class RecoverySheet(TypedDict):
 
 
 def recovery_sheet(facts: ClusterFacts) -> RecoverySheet:
+    """Build the printable recovery sheet: warnings, steps, node details, and lists such as backups."""
     lists = (
         ("servers", "Servers, in the order of their start", list(_servers(facts))),
         ("backups", "Backups of the guests", list(_backups(facts)) or ["provd knows none."]),
@@ -68,30 +69,32 @@ def recovery_sheet(facts: ClusterFacts) -> RecoverySheet:
         legend="Run the commands as root on provd's machine."
         + (" NODE is the dead node, and ADDRESS its IP address." if facts.size > 1 else ""),
         steps=steps_for(facts),
-        nodes=[_node(one) for one in facts.nodes],
+        nodes=[_node(node) for node in facts.nodes],
         lists=[{"name": name, "title": title, "lines": lines} for name, title, lines in lists if lines],
     )
 
 
 def without_credentials(location: str) -> str:
-    """Removes the login, the query and mount options."""
+    """Return a URL or share address without its login, query and mount options."""
     return _CREDENTIALS.sub("", location)
 
 
 def _warnings(facts: ClusterFacts) -> Iterator[str]:
+    """Yield warnings about missing nodes, forecasts or configuration backups, and about provd's survival."""
     if not facts.nodes:
         yield "provd knows no node yet. Connect your cluster, and print this sheet then."
     elif facts.size > len(facts.nodes):
         yield f"This sheet has only {len(facts.nodes)} of the {facts.size} nodes. Import the others."
-    if old := [one.name for one in facts.nodes if one.forecast.problem or not one.forecast.scenarios]:
+    if old := [node.name for node in facts.nodes if node.forecast.problem or not node.forecast.scenarios]:
         yield f"There is no current forecast for {listed(old)}, so this sheet can be wrong or incomplete."
-    if fatal := [one.name for one in facts.nodes if one.severities("provd") - {Severity.NOTE}]:
+    if fatal := [node.name for node in facts.nodes if node.severities("provd") - {Severity.NOTE}]:
         yield f"provd itself may not survive the death of {listed(fatal)}. See the page Recovery."
-    if bare := [one.name for one in facts.nodes if not one.installer.has_settings]:
+    if bare := [node.name for node in facts.nodes if not node.installer.has_settings]:
         yield f"provd has no readable saved settings of {listed(bare)}."
 
 
 def _node(node: NodeFacts) -> RecoverySheetNode:
+    """Build a node's entry on the sheet: address, installer settings, disks to keep and unsaved data."""
     facts, address = node.installer, node.installer.address
     details = [
         *([f"gateway {address.gateway}", f"DNS {address.dns}"] if address else []),
@@ -103,43 +106,52 @@ def _node(node: NodeFacts) -> RecoverySheetNode:
     return RecoverySheetNode(
         name=node.name,
         address=str(address.cidr) if address else node.reached_at,
-        details=[one for one in details if one],
+        details=[detail for detail in details if detail],
         disks=spared(facts.disks),
         unsaved=listed(list(_unsaved(node.forecast))),
     )
 
 
 def _unsaved(forecast: NodeForecast) -> Iterator[str]:
+    """Yield a label for each guest that has volumes without a copy if the whole machine is lost.
+
+    The label names those volumes, unless all of the guest's volumes are affected.
+    """
     scenario = forecast.scenario(Failure.MACHINE)
     for guest in scenario.guests if scenario else ():
-        if keys := [one.key for one in guest.volumes if not one.is_saved]:
+        if keys := [volume.key for volume in guest.volumes if not volume.is_saved]:
             yield guest.label + ("" if len(keys) == len(guest.volumes) else f" ({listed(keys)})")
 
 
 def _servers(facts: ClusterFacts) -> Iterator[str]:
+    """Yield one line per infrastructure guest, with its node, its roles and its addresses."""
     guests = defaultdict[int, list[Server]](list)
     for server in facts.servers:
         guests[server.vmid].append(server)
     for vmid, roles in guests.items():
-        jobs = [("probably " if one.proof is Proof.NAME else "") + one.job for one in roles]
-        about = dict.fromkeys([*jobs, *(one.address for one in roles if one.address)])
+        jobs = [("probably " if role.proof is Proof.NAME else "") + role.job for role in roles]
+        about = dict.fromkeys([*jobs, *(role.address for role in roles if role.address)])
         yield f"{roles[0].label} on {facts.homes.get(vmid, 'an unknown node')}: {', '.join(about)}"
 
 
 def _backups(facts: ClusterFacts) -> Iterator[str]:
+    """Yield one line per backup storage: its location, what it depends on, and whether it is encrypted."""
     places = defaultdict[str, list[tuple[str, BackupPlace]]](list)
     for node in facts.nodes:
-        for it in node.forecast.backup_places:
-            places[f"{it.storage} ({it.kind}): {without_credentials(it.location)}"].append((node.name, it))
+        for place in node.forecast.backup_places:
+            places[f"{place.storage} ({place.kind}): {without_credentials(place.location)}"].append(
+                (node.name, place)
+            )
     for line, seen in places.items():
-        if servers := dict.fromkeys(it for _, one in seen for it in one.servers):
+        if servers := dict.fromkeys(server for _, place in seen for server in place.servers):
             line += f"; needs {listed(servers)}"
-        if nodes := dict.fromkeys(name for name, one in seen if Failure.MACHINE not in one.survives):
+        if nodes := dict.fromkeys(name for name, place in seen if Failure.MACHINE not in place.survives):
             line += f"; can die with {listed(nodes)}"
-        yield line + ("; encrypted, so keep its key" if any(one.is_encrypted for _, one in seen) else "")
+        yield line + ("; encrypted, so keep its key" if any(place.is_encrypted for _, place in seen) else "")
 
 
 def _copies(facts: ClusterFacts) -> Iterator[str]:
-    for one in facts.copies:
-        place = f"{one.name}:{DIRECTORY}" if one.kind is Kind.NODE else without_credentials(one.name)
-        yield f"{place}, {one.taken_at:%Y-%m-%d}" + ("" if one.is_elsewhere else "; can die with provd")
+    """Yield one line per backup of provd: its location, its date, and whether it can die with provd."""
+    for copy in facts.copies:
+        place = f"{copy.name}:{DIRECTORY}" if copy.kind is Kind.NODE else without_credentials(copy.name)
+        yield f"{place}, {copy.taken_at:%Y-%m-%d}" + ("" if copy.is_elsewhere else "; can die with provd")

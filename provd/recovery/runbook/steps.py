@@ -22,19 +22,26 @@ class RecoveryStep(TypedDict):
 
 
 def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
+    """Return the ordered runbook steps for a dead node, with texts and commands that fit this cluster.
+
+    A single node has no rescue and no return. Without any node, the list is empty.
+    """
     if not facts.nodes:
         return []
     is_alone = facts.size == 1
     node, address = (facts.nodes[0].name, facts.nodes[0].ip) if is_alone else ("NODE", "ADDRESS")
     # Where only some nodes need this consent, the commands ask for it.
-    needs = {one.forecast.lowers_votes for one in facts.nodes if one.forecast.scenarios}
+    needs = {node.forecast.lowers_votes for node in facts.nodes if node.forecast.scenarios}
     votes = " --lower-expected-votes" if needs == {True} else ""
-    word = "--all-nodes-are-off" if is_alone else f"--old-system-is-off{votes}"
+    flags = "--all-nodes-are-off" if is_alone else f"--old-system-is-off{votes}"
     steps = [
-        _step("off", "Switch the dead node off", _switch_off(facts)),
-        _provd(facts),
+        _step("off", "Switch the dead node off", _switch_off_text(facts)),
+        _restore_provd_step(facts),
         _step(
-            "rescue", "Rescue the node's guests", _rescue(facts), f"provd host rescue {node} {word} --wait"
+            "rescue",
+            "Rescue the node's guests",
+            _rescue_text(facts),
+            f"provd host rescue {node} {flags} --wait",
         ),
         _step(
             "install",
@@ -48,7 +55,7 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
             "replace",
             "Replace the node",
             "Connect the data disks again first. `pvenode cert info` at its console shows the fingerprint.",
-            f"provd host replace {node} --onto {address} {word} --wait",
+            f"provd host replace {node} --onto {address} {flags} --wait",
         ),
         _step(
             "guests",
@@ -59,18 +66,24 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
         ),
         _step("return", "Return the rescued guests", "They may restart.", f"provd host return {node} --wait"),
     ]
-    return [one for one in steps if not (is_alone and one["name"] in ("rescue", "return"))]
+    return [step for step in steps if not (is_alone and step["name"] in ("rescue", "return"))]
 
 
 def _step(name: str, title: str, text: str, *commands: str) -> RecoveryStep:
+    """Build one step of the runbook."""
     return RecoveryStep(name=name, title=title, text=text, commands=commands)
 
 
 def _needs_console(facts: ClusterFacts) -> bool:
-    return any(one.installer.tag or one.installer.lacp for one in facts.nodes)
+    """Whether any node uses a VLAN or an LACP bond, which has to be set up at its console."""
+    return any(node.installer.tag or node.installer.lacp for node in facts.nodes)
 
 
-def _switch_off(facts: ClusterFacts) -> str:
+def _switch_off_text(facts: ClusterFacts) -> str:
+    """Return the text of the step that switches the dead node off.
+
+    It has extra precautions for nodes whose replicas HA would start while provd is down.
+    """
     if names := [node.name for node in facts.nodes if node.stops(UNWATCHED)]:
         return (
             f"Keep all its disks. If {' or '.join(names)} has died, pull its plug, and get provd back before "
@@ -80,19 +93,23 @@ def _switch_off(facts: ClusterFacts) -> str:
     return "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks."
 
 
-def _provd(facts: ClusterFacts) -> RecoveryStep:
-    homes = [one.name for one in facts.nodes if one.stops("provd")]
+def _restore_provd_step(facts: ClusterFacts) -> RecoveryStep:
+    """Return the runbook step that restores provd itself, from another node or else from a backup file.
+
+    If no backup of provd would survive, the step warns of that and has no command.
+    """
+    homes = [node.name for node in facts.nodes if node.stops("provd")]
     title = "If provd is gone too, get it back"
     text = f"It stops with {listed(homes)}. " if homes else ""
     text += f"Use another machine with provd {__version__} or later. "
-    if any(one.role in NETWORK for one in facts.servers):
+    if any(server.role in NETWORK for server in facts.servers):
         text += "DHCP and DNS may be down, so give it a free address in the network of the nodes. "
-    kept = [one for one in facts.copies if one.is_elsewhere]
-    holders = {one.name.lower() for one in kept if one.kind is Kind.NODE}.difference(homes)
-    if facts.size > 1 and (holder := next((one for one in facts.nodes if one.name in holders), None)):
+    kept = [copy for copy in facts.copies if copy.is_elsewhere]
+    holders = {copy.name.lower() for copy in kept if copy.kind is Kind.NODE}.difference(homes)
+    if facts.size > 1 and (holder := next((node for node in facts.nodes if node.name in holders), None)):
         text += "You need the recovery key, the cluster's root password, and any node that runs:"
         return _step("provd", title, text, f"provd recovery restore {holder.ip}")
-    if any(one.kind is not Kind.NODE for one in kept):
+    if any(copy.kind is not Kind.NODE for copy in kept):
         text += "You need the recovery key, and your newest copy:"
         return _step("provd", title, text, "provd recovery restore --file FILE")
     text += (
@@ -102,13 +119,16 @@ def _provd(facts: ClusterFacts) -> RecoveryStep:
     return _step("provd", title, text)
 
 
-def _rescue(facts: ClusterFacts) -> str:
+def _rescue_text(facts: ClusterFacts) -> str:
+    """Return the text of the step that rescues the guests, with advice on quorum where it is needed."""
     text = "They start on the other nodes" + (", servers first. " if facts.servers else ". ")
-    if any(one.forecast.lowers_votes for one in facts.nodes):
+    if any(node.forecast.lowers_votes for node in facts.nodes):
         text += (
             "The surviving node needs lowered votes. If it restarts while the dead one is off, run "
             "`pvecm expected 1` at its console. "
         )
-    if stuck := [one.name for one in facts.nodes if one.stops("quorum") and not one.forecast.lowers_votes]:
+    if stuck := [
+        node.name for node in facts.nodes if node.stops("quorum") and not node.forecast.lowers_votes
+    ]:
         text += f"Quorum ends with {listed(stuck)}: run the command that the plan names, and repeat this. "
     return text + "If no node is left, see `provd manual replace`."

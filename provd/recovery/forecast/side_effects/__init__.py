@@ -1,1 +1,4 @@
-"""What stops with a node besides its guests: the network, provd itself, and the way of its alarm."""
+"""Finds what stops with a node besides its guests: the network, provd itself, and alert delivery.
+
+The forecast for the guests and their volumes is in `provd/recovery/forecast`.
+"""

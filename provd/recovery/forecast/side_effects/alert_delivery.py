@@ -16,8 +16,12 @@ _HEARTBEAT = (
 
 
 def of_alarm(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
+    """Yield a note if no notification from provd would tell the owner that the node has died.
+
+    It says whether the heartbeat service would still report it.
+    """
     node, stops = downtime.node, own.stops_in(downtime)
-    reasons = {name: _why_unreached(one, downtime) for name, one in own.targets.items()}
+    reasons = {name: _why_unreached(target, downtime) for name, target in own.targets.items()}
     if not stops and not all(reasons.values()):
         return
     each = "; ".join(f"the target {name} {why}" for name, why in reasons.items())
@@ -35,7 +39,10 @@ def of_alarm(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
 
 
 def _why_no_heartbeat(own: OwnFacts, downtime: Downtime) -> str:
-    """A service at home needs the internet for its own alarm. Empty: it raises one."""
+    """Return why the heartbeat service would raise no alert, or an empty string if it would raise one.
+
+    A service on the local network needs the internet for its own alert.
+    """
     if own.heartbeat is None:
         return "there is no heartbeat"
     if (server := own.heartbeat.server) is None:
@@ -49,7 +56,10 @@ def _why_no_heartbeat(own: OwnFacts, downtime: Downtime) -> str:
 
 
 def _why_unreached(target: Destination, downtime: Downtime) -> str:
-    """Empty: provd reaches it. provd repeats a message, so a restart by HA only delays that."""
+    """Return why provd could not reach this destination during the downtime, or an empty string if it can.
+
+    provd repeats a message, so a restart by HA only delays it.
+    """
     roles = list[Role](NETWORK)
     if (server := target.server) is not None:
         if target.is_beside_provd:
@@ -64,15 +74,17 @@ def _why_unreached(target: Destination, downtime: Downtime) -> str:
 
 
 def _why_off(server: Service, downtime: Downtime) -> str:
+    """Return why this server would or might be off during the downtime, or an empty string."""
     if machine := downtime.stopped(server):
         return f"stops with {machine}"
     # Its address can be that of a reverse proxy, and then only its name tells.
     guests = downtime.servers.candidates.values()
-    named = [one.vmid for one in guests if server.label and one.name.lower() == server.label]
+    named = [guest.vmid for guest in guests if server.label and guest.name.lower() == server.label]
     if behind := downtime.off.intersection(named):
         return f"seems to run in {downtime.names(behind)}"
     return "is on a machine that provd cannot identify" if downtime.may_hide(server) else ""
 
 
 def _effect(message: str, advice: str = "", href: str = "") -> Effect:
+    """Return a forecast note about alert delivery."""
     return Effect(name="alarm", severity=Severity.NOTE, message=message, advice=advice, href=href)

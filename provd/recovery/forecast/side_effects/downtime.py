@@ -12,6 +12,8 @@ from provd.domain.text.wording import listed
 
 @frozen(kw_only=True)
 class Downtime:
+    """The node and the guests that would be off after that node's death, until the owner acts."""
+
     node: str
     addresses: frozenset[str]
     others: tuple[Node, ...] = ()
@@ -23,20 +25,24 @@ class Downtime:
     saved: frozenset[int] = frozenset()
     """The stopped guests of which the disks or a copy would be left."""
     runs_provd: bool = False
-    """provd runs directly on the node."""
+    """Whether provd runs directly on the node."""
 
     def names(self, vmids: Iterable[int]) -> str:
-        return listed([f"guest {self.servers.candidates[one].label}" for one in sorted(set(vmids))])
+        """Return these guests as a list in prose, each as "guest" with its label."""
+        return listed([f"guest {self.servers.candidates[vmid].label}" for vmid in sorted(set(vmids))])
 
     def stopped(self, service: Service) -> str:
-        """The machine with which it stops, like `guest 100 router`. Empty: none is known to."""
+        """Return the node or guests with which a service stops, like `guest 100 router`.
+
+        The result is empty if it is not known to stop.
+        """
         if service.is_machine(self.node, self.addresses):
             return self.node
         serving = self.servers.guests_at(service)
         return self.names(serving) if serving and self.off.issuperset(serving) else ""
 
     def may_hide(self, service: Service) -> bool:
-        """Whether a guest that stops could have its address unnoticed, as behind a router with DHCP."""
+        """Whether the service might run unnoticed in a guest that stops, as behind a router with DHCP."""
         service = self.servers.completed(service)
         if not service.addresses:
             return not self.servers.guests_at(service)
@@ -44,15 +50,17 @@ class Downtime:
             service.macs
             or self.servers.guests_at(service)
             or is_on_internet(service)
-            or any(_is_node(service, one) for one in self.others)
+            or any(_is_node(service, node) for node in self.others)
         )
         return bool(self.off) and not is_known
 
 
 def is_on_internet(service: Service) -> bool:
-    addresses = [ip_address(one) for one in service.addresses]
-    return bool(addresses) and not service.macs and all(one.is_global for one in addresses)
+    """Whether the service has only public IP addresses, and no MAC address on the local network."""
+    addresses = [ip_address(address) for address in service.addresses]
+    return bool(addresses) and not service.macs and all(address.is_global for address in addresses)
 
 
 def _is_node(service: Service, node: Node) -> bool:
+    """Whether the service runs directly on this node, going by its name and addresses."""
     return service.is_machine(node.name, {str(node.address), *node.links.values()})

@@ -1,4 +1,4 @@
-"""Derives from the fates of the guests what else stops."""
+"""Derives from the guests' forecasts what else stops with a node."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -19,11 +19,12 @@ from provd.recovery.forecast.side_effects.unknown_servers import of_hidden_serve
 def what_else_stops(
     own: OwnFacts, host: Host, death: Death, guests: Mapping[int, GuestForecast]
 ) -> Iterator[Effect]:
+    """Yield the side effects of a node's death on HA replicas, the network, provd itself and its alerts."""
     cluster = death.survey.cluster
     assert cluster is not None, "a node is in a cluster"
     restarted = _restarted(death, guests)
     from_replicas = [vmid for vmid in restarted if guests[vmid].origin is Origin.REPLICA]
-    astray = tuple(one for one in sorted(restarted) if _may_miss_replica(death, guests[one]))
+    astray = tuple(vmid for vmid in sorted(restarted) if _may_miss_replica(death, guests[vmid]))
     restarted = restarted.difference(astray)
     downtime = Downtime(
         node=death.node,
@@ -32,7 +33,7 @@ def what_else_stops(
         servers=death.today.servers,
         off=frozenset(death.stricken) - death.stopped - restarted,
         restarted=restarted,
-        saved=frozenset(vmid for vmid, one in guests.items() if one.way is not Way.NONE),
+        saved=frozenset(vmid for vmid, guest in guests.items() if guest.way is not Way.NONE),
         runs_provd=runs_provd(host),
     )
     if astray:
@@ -46,7 +47,11 @@ def what_else_stops(
 
 
 def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
-    """Return that HA can miss these replicas. Only a running provd makes it safe that HA finds them."""
+    """Return the note that HA may pick a node without a replica for these guests.
+
+    Restricting HA to the replicas is only advised if provd would keep running or be restarted, since only a
+    running provd makes it safe that HA starts them.
+    """
     advice = (
         "Replicate it to each other node, or keep it on the nodes with a replica under "
         "Datacenter > HA in Proxmox VE."
@@ -64,7 +69,10 @@ def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[Gues
 
 
 def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
-    """Yield what the new system lacks without its router. It needs its bridges before it can start one."""
+    """Yield notes on the packages that the node's new system could not download without its router or DNS.
+
+    These are Open vSwitch and the QDevice client. The node needs its bridges before it can start a router.
+    """
     advice = "Keep a spare router or DNS server at hand."
     if death.survivors:
         advice += " Or give that guest a backup or replica from which another node can run it."
@@ -76,26 +84,32 @@ def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestFo
 
 
 def _restarted(death: Death, guests: Mapping[int, GuestForecast]) -> frozenset[int]:
-    """HA needs quorum, restores no backup, drops no device, and does not wait for a storage server."""
+    """Return the IDs of the guests that HA would restart on another node by itself.
+
+    HA needs quorum, restores no backup, drops no device, and does not wait for a storage server.
+    """
     cluster, rules = death.afterwards.cluster, death.survey.ha_rules
     if cluster is None or not cluster.quorate or rules is None:
         return frozenset()
     return frozenset(
-        one.vmid
-        for one in death.survey.ha_services or ()
-        if one.state == "started"
-        and (guest := guests.get(one.vmid)) is not None
+        service.vmid
+        for service in death.survey.ha_services or ()
+        if service.state == "started"
+        and (guest := guests.get(service.vmid)) is not None
         and guest.way is Way.RESCUE
         and not (guest.backup or guest.without or guest.after)
-        and all(rule.allows(guest.target) for rule in rules if one.sid in rule.binds)
+        and all(rule.allows(guest.target) for rule in rules if service.sid in rule.binds)
     )
 
 
 def _may_miss_replica(death: Death, guest: GuestForecast) -> bool:
-    """HA does not know of replicas. Only a strict rule names its guests here, so any other one may count."""
-    bare = set(death.survivors) - {one.target for one in death.today.view.jobs_of(guest.vmid)}
+    """Whether HA could move a guest that needs its replica to a surviving node that has none.
+
+    HA does not know of replicas. Only a strict rule names its guests here, so any other one may count.
+    """
+    bare = set(death.survivors) - {job.target for job in death.today.view.jobs_of(guest.vmid)}
     if guest.origin is not Origin.REPLICA or not bare:
         return False
     sids = {f"{kind}:{guest.vmid}" for kind in ("vm", "ct")}
-    rules = (one for one in death.survey.ha_rules or () if not one.binds or sids.intersection(one.binds))
-    return not any(one.allows(guest.target) and not any(map(one.allows, bare)) for one in rules)
+    rules = (rule for rule in death.survey.ha_rules or () if not rule.binds or sids.intersection(rule.binds))
+    return not any(rule.allows(guest.target) and not any(map(rule.allows, bare)) for rule in rules)

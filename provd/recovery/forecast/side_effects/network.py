@@ -1,4 +1,4 @@
-"""The routers and name servers that stop with a node, and have no spare."""
+"""Finds the routers and DNS servers that stop with a node, and have no spare."""
 
 from collections.abc import Collection, Iterator
 
@@ -10,7 +10,7 @@ from provd.domain.text.wording import listed
 from provd.recovery.forecast.side_effects.downtime import Downtime
 
 PROVD = ""
-"""In the record of servers, it stands in the place of a node."""
+"""The node name that stands for provd's own machine in the record of infrastructure guests."""
 
 _RESULT = {
     Role.GATEWAY: "The internet and other subnets would be out of reach",
@@ -24,13 +24,14 @@ _ADVICE = {
 
 
 def of_network(downtime: Downtime) -> Iterator[Effect]:
-    users = (PROVD, downtime.node.lower(), *(one.name.lower() for one in downtime.others))
+    """Yield a note for the gateway, and one for DNS, if the network would or might lose it with the node."""
+    users = (PROVD, downtime.node.lower(), *(node.name.lower() for node in downtime.others))
     for role in NETWORK:
         without = f"{_RESULT[role]} without {downtime.node}, because"
-        if lost := sorted({name for user in users for name in _in_use(downtime, role, user)}):
+        if lost := sorted({name for user in users for name in _lost_in_use(downtime, role, user)}):
             why = f"it is the {role.noun}" if lost == [downtime.node] else f"that needs {listed(lost)}"
             yield _effect(role, f"{without} {why}.", _ADVICE[role])
-        elif vmids := _not_in_use(downtime, role):
+        elif vmids := _lost_unused(downtime, role):
             yield _effect(
                 role,
                 f"Your network may lose its {role.noun} with {downtime.node}: {downtime.names(vmids)}.",
@@ -40,9 +41,12 @@ def of_network(downtime: Downtime) -> Iterator[Effect]:
 
 
 def of_download(downtime: Downtime, part: str, back: Collection[int], advice: str) -> Iterator[Effect]:
-    """Say that the node's new system cannot download this part. The guests in `back` run by then."""
+    """Yield a note if the node's new system could not download `part` for lack of a router or DNS server.
+
+    The guests in `back` run by then.
+    """
     downtime, node = evolve(downtime, off=downtime.off.difference(back)), downtime.node
-    if lost := {name for role in NETWORK for name in _in_use(downtime, role, node.lower())} - {node}:
+    if lost := {name for role in NETWORK for name in _lost_in_use(downtime, role, node.lower())} - {node}:
         message = (
             f"A new system of {node} cannot get {part} back without {listed(sorted(lost))}, "
             "because that package comes from the internet."
@@ -51,36 +55,54 @@ def of_download(downtime: Downtime, part: str, back: Collection[int], advice: st
 
 
 def lost_by_provd(downtime: Downtime, role: Role) -> str:
-    """The routers or name servers that provd needs, and that stop. Empty: it keeps one."""
-    if lost := _in_use(downtime, role, PROVD):
+    """Return the names of the routers or DNS servers (by `role`) that provd needs and that would stop.
+
+    The result is empty if provd keeps one.
+    """
+    if lost := _lost_in_use(downtime, role, PROVD):
         return listed(lost)
-    if not any((one.role, one.node) == (role, PROVD) for one in downtime.servers.services):
-        return listed(_in_use(downtime, role, downtime.node.lower()))
-    named = {one.vmid for one in downtime.servers.all if one.role is role and one.proof is Proof.OWNER}
-    return downtime.names(_not_in_use(downtime, role) & named)
+    if not any((service.role, service.node) == (role, PROVD) for service in downtime.servers.services):
+        return listed(_lost_in_use(downtime, role, downtime.node.lower()))
+    named = {
+        server.vmid for server in downtime.servers.all if server.role is role and server.proof is Proof.OWNER
+    }
+    return downtime.names(_lost_unused(downtime, role) & named)
 
 
-def _in_use(downtime: Downtime, role: Role, user: str) -> list[str]:
-    """A second name server is a spare. A second router leads to other networks."""
+def _lost_in_use(downtime: Downtime, role: Role, user: str) -> list[str]:
+    """Return the names of the stopping machines whose loss leaves the node `user` without this role.
+
+    A second DNS server is a spare, so all must stop. A second router leads to other networks, so each counts.
+    """
     each = [
-        downtime.stopped(one) for one in downtime.servers.services if (one.role, one.node) == (role, user)
+        downtime.stopped(service)
+        for service in downtime.servers.services
+        if (service.role, service.node) == (role, user)
     ]
     return sorted(set(each) - {""}) if role is Role.GATEWAY or all(each) else []
 
 
-def _not_in_use(downtime: Downtime, role: Role) -> set[int]:
-    """Only a name or the owner tells of these, so any other running guest with that role is a spare."""
+def _lost_unused(downtime: Downtime, role: Role) -> set[int]:
+    """Return the guests with this role that no node is seen to use, if all running ones would stop.
+
+    Only their names or the owner identify these, so any other running guest with that role is a spare.
+    """
     servers = downtime.servers
     running = {
-        one.vmid for one in servers.all if one.role is role and not servers.candidates[one.vmid].is_off
+        server.vmid
+        for server in servers.all
+        if server.role is role and not servers.candidates[server.vmid].is_off
     }
     if not running or not running <= downtime.off:
         return set()
-    used = {vmid for one in servers.services if one.role is role for vmid in servers.guests_at(one)}
+    used = {
+        vmid for service in servers.services if service.role is role for vmid in servers.guests_at(service)
+    }
     return running - used
 
 
 def _effect(role: Role, message: str, advice: str) -> Effect:
+    """Return a forecast note about the loss of a network role."""
     return Effect(
         name=role.value, severity=Severity.NOTE, message=message, advice=advice, href="/cluster#servers"
     )

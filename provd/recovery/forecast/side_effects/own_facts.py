@@ -1,4 +1,4 @@
-"""Reads where provd, its copies and the receivers of its alarms are."""
+"""Reads where provd, its backups and the receivers of its alerts are."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -25,7 +25,10 @@ from provd.system.own_machine import is_own
 
 @frozen
 class Destination:
-    """Without a server, it is a service on the internet. No message names the server: it can be a secret."""
+    """A place to which provd sends alerts, heartbeats or backups.
+
+    Without a server, it is a service on the internet. No message names the server: it can be a secret.
+    """
 
     server: Service | None = None
     is_beside_provd: bool = False
@@ -33,42 +36,51 @@ class Destination:
 
 @frozen(kw_only=True)
 class OwnFacts:
+    """Where provd runs, where its backups are, and where its alerts and heartbeats go."""
+
     guest: Guest | None = None
     doubt: str = ""
-    """As in `OwnGuest`."""
+    """Why provd cannot tell whether it runs in a guest, as in `OwnGuest`."""
     makes_copies: bool = False
     has_declined: bool = False
     copies: Sequence[Place] = ()
-    """The recent ones that are not on provd's own machine."""
+    """The recent backups of provd that are on a node or otherwise outside provd's own machine."""
     share: Destination = Destination()
-    """The server of the directory among them."""
+    """The server of the backup directory, if one is among `copies`."""
     targets: Mapping[str, Destination] = Factory(dict)
-    """Those that get alarms, by name."""
+    """The notification targets that get alerts, by name."""
     heartbeat: Destination | None = None
 
     def stops_in(self, downtime: Downtime) -> bool:
+        """Whether provd stops during this downtime, because it runs on the node or in a guest that is off."""
         return downtime.runs_provd or (self.guest is not None and self.guest.vmid in downtime.off)
 
 
 async def read_own_facts(copies: Copies, probe: Probe, online: Sequence[str]) -> OwnFacts:
-    """One node looks all names up, because it also sees which network cards have those addresses."""
+    """Find out where provd runs, and locate the servers for its backups, alerts and heartbeat.
+
+    One node resolves all names, because it also sees which NICs have those addresses.
+    """
     notifier, beat = copies.contents.notifier, copies.contents.config.heartbeat.url
     targets = {
-        name: server_in(one.url) for name, one in notifier.targets.items() if Topic.ATTENTION in one.topics
+        name: server_in(target.url)
+        for name, target in notifier.targets.items()
+        if Topic.ATTENTION in target.topics
     }
     heartbeat = server_in(beat) if beat is not None else None
-    places = [one for one in copies.places if is_recent(one, now()) and not one.is_offline]
-    places = [one for one in places if one.is_elsewhere or one.kind is Kind.NODE]
+    places = [place for place in copies.places if is_recent(place, now()) and not place.is_offline]
+    places = [place for place in places if place.is_elsewhere or place.kind is Kind.NODE]
     share = None
-    if any(one.kind is Kind.DIRECTORY for one in places):
+    if any(place.kind is Kind.DIRECTORY for place in places):
         with suppress(StoreError):
             share = await directory.read_server(Path(copies.state.directory))
-    hosts = sorted({one for one in (*targets.values(), heartbeat, share) if one and not _is_own(one)})
-    asked = tuple(Service(role=Role.STORAGE if one == share else None, host=one) for one in hosts)
+    hosts = sorted({host for host in (*targets.values(), heartbeat, share) if host and not _is_own(host)})
+    asked = tuple(Service(role=Role.STORAGE if host == share else None, host=host) for host in hosts)
     found = await probe.ask(online, locate, "", asked)
     located = dict(zip(hosts, asked if isinstance(found, NoAnswer) else found, strict=False))
 
     def destination(host: str | None) -> Destination:
+        """Return the destination for a server's name. An empty name means a service on the internet."""
         if host == "":
             return Destination()
         server = located.get(host or "") or Service(role=None, host=host or "")
@@ -87,5 +99,6 @@ async def read_own_facts(copies: Copies, probe: Probe, online: Sequence[str]) ->
 
 
 def _is_own(host: str) -> bool:
+    """Whether this name or IP address is localhost or an address of provd's own machine."""
     address = canonical_ip(host)
     return host in ("localhost", "127.0.0.1", "::1") or bool(address and is_own(ip_address(address)))

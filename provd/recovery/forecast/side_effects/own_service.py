@@ -16,6 +16,7 @@ _DOWNLOAD = "Download a copy to another machine each month, on the page Recovery
 
 
 def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
+    """Yield an effect if provd would stop with the node, would be restarted by HA, or cannot tell."""
     if own.stops_in(downtime):
         yield _stopped(own, downtime)
     elif own.guest is not None and own.guest.vmid in downtime.restarted:
@@ -27,7 +28,10 @@ def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
 
 
 def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
-    """Yield that nothing pauses the jobs of the guests whose `replicas` HA starts while provd is down."""
+    """Yield a warning if HA would start `replicas` while provd is down and cannot pause their jobs.
+
+    If the node returned meanwhile, replication would overwrite its newer data.
+    """
     node = downtime.node
     if replicas and own.stops_in(downtime):
         yield Effect(
@@ -50,12 +54,13 @@ def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collectio
 
 
 def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
+    """Return the effect for provd stopping with the node. Its severity depends on which backups survive."""
     where = _where(own, downtime)
-    fates = {one: _survives(own, downtime, one) for one in own.copies}
-    if left := [_name(one) for one, survives in fates.items() if survives]:
+    survival = {copy: _survives(own, downtime, copy) for copy in own.copies}
+    if left := [_name(copy) for copy, survives in survival.items() if survives]:
         step = f"Recover it on another machine first, with its recovery key and {left[0]}."
         return _effect(severity=Severity.NOTE, message=f"{where} {step}")
-    if None in fates.values():
+    if None in survival.values():
         message = f"{where} It cannot tell whether the server of the directory with its copies stops too."
         return _effect(severity=Severity.UNKNOWN, message=message, advice=_DOWNLOAD)
     message = f"{where} No recent copy of it could be read then"
@@ -69,6 +74,7 @@ def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
 
 
 def _where(own: OwnFacts, downtime: Downtime) -> str:
+    """Return a sentence that says where provd runs, and why it stops with the node."""
     node, guest = downtime.node, own.guest
     if downtime.runs_provd or guest is None:
         return f"provd runs on {node}, and stops with it."
@@ -78,7 +84,7 @@ def _where(own: OwnFacts, downtime: Downtime) -> str:
 
 
 def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
-    """Whether it can be read before anything is rescued. None: that is unknown."""
+    """Whether this backup of provd can be read before anything is rescued, or None if that is unknown."""
     if copy.kind is Kind.NODE:
         return copy.name.lower() != downtime.node.lower()
     if copy.kind is Kind.FILE or own.share.server is None:
@@ -89,12 +95,14 @@ def _survives(own: OwnFacts, downtime: Downtime, copy: Place) -> bool | None:
 
 
 def _name(copy: Place) -> str:
+    """Return how a message refers to a backup of provd, like "the copy on pve2"."""
     return "the copy that you have downloaded" if copy.kind is Kind.FILE else f"the copy on {copy.name}"
 
 
 def _advice(own: OwnFacts, downtime: Downtime) -> str:
+    """Return advice on getting a backup of provd that survives the node."""
     turn_on = "" if own.makes_copies else "Turn on copies and save the recovery key: `provd recovery on`."
-    if any(one.online for one in downtime.others):
+    if any(node.online for node in downtime.others):
         return turn_on or "Run `provd recovery copy`. If that fails, `provd recovery status` says why."
     share = "Or name a directory on a NAS outside the cluster: `provd recovery directory PATH`."
     return f"{turn_on} {_DOWNLOAD} {share}".lstrip()

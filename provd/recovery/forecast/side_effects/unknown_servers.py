@@ -8,16 +8,19 @@ from provd.recovery.forecast.side_effects.downtime import Downtime
 
 
 def of_hidden_servers(downtime: Downtime, guests: Collection[GuestForecast]) -> Iterator[Effect]:
-    """Behind a router, the node does not see which card answers."""
+    """Yield a warning for each storage server behind a router that might be a guest which stops.
+
+    Behind a router, the node does not see which NIC answers.
+    """
     servers = downtime.servers
     for service in servers.services:
         if service.node != downtime.node.lower() or not service.via or (role := service.role) is None:
             continue
-        clients = tuple(one.vmid for one in guests if _uses(one, service))
+        clients = tuple(guest.vmid for guest in guests if _uses(guest, service))
         if not clients or not downtime.may_hide(service):
             continue
         suspects = servers.without_address(role) & downtime.off
-        if suspects := suspects - {one.vmid for one in servers.all if one.role in NETWORK}:
+        if suspects := suspects - {server.vmid for server in servers.all if server.role in NETWORK}:
             address = min(service.addresses, default=service.host)
             yield Effect(
                 name="hidden server",
@@ -32,5 +35,6 @@ def of_hidden_servers(downtime: Downtime, guests: Collection[GuestForecast]) -> 
 
 
 def _uses(guest: GuestForecast, service: Service) -> bool:
-    places = filter(None, (guest.backup, *(one.name for one in guest.volumes)))
-    return any(one.partition(":")[0] == service.storage or service.has_path(one) for one in places)
+    """Whether the guest's backup or one of its volumes is on the storage or path of this service."""
+    places = filter(None, (guest.backup, *(volume.name for volume in guest.volumes)))
+    return any(place.partition(":")[0] == service.storage or service.has_path(place) for place in places)
