@@ -107,7 +107,7 @@ class GuestMigration:
                 raise _not_migrated(guest, f"{target}: {failure}")
 
     async def require_fit_for_ha(self, context: OperationContext, objection: Objection) -> None:
-        """Raise `ClusterFailed` if HA would return a guest that the host cannot run, once maintenance ends."""
+        """Raise `ClusterFailed` if HA would return a guest that the host cannot run after maintenance."""
         unchecked = set(await self._admin.displaced_from(context.node, context.password))
         while unchecked and (found := await self._read_away(context, unchecked)):
             # If a rule holds a service back, HA leaves it where it is.

@@ -67,7 +67,7 @@ class BackupPlan:
         room = {name: free for name, free in self.places.facts.backup_room.items() if isinstance(free, int)}
 
         def rank(name: str) -> tuple[bool, bool, int]:
-            """Return a storage's sort key: large enough first, then outside the node, then most free space."""
+            """Return a storage's sort key: large enough first, then outside the node, then most space."""
             is_inside = self.places.of_backups(self.places.storages[name]).on_node
             return room[name] < self.size, is_inside and room[name] >= self.size, -room[name]
 
