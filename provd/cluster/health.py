@@ -104,9 +104,8 @@ def judge_cluster(
 
 def judge_access(access: Access) -> Iterator[Check]:
     """Yield a check that provd has an API token or the root password, and a warning if it has no SSH key."""
-    reads = (
-        "the root password" if access.password else f"the API token {access.token}" if access.token else ""
-    )
+    token = f"the API token {access.token}" if access.token else ""
+    reads = "the root password" if access.password else token
     if reads:
         yield ok("access", f"provd checks the cluster with {reads}.")
     else:
@@ -197,16 +196,13 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
             "Do not change this node while another one joins.",
         )
     elif spare == 0:
-        yield warning(
-            "quorum",
-            "Quorum holds with no votes to spare.",
-            votes,
-            "Bring offline nodes back, or replace dead ones."
-            if cluster.offline
-            else "Add a vote: another node or a QDevice."
-            if not cluster.qdevice_votes
-            else "Check the QDevice.",
-        )
+        if cluster.offline:
+            advice = "Bring offline nodes back, or replace dead ones."
+        elif not cluster.qdevice_votes:
+            advice = "Add a vote: another node or a QDevice."
+        else:
+            advice = "Check the QDevice."
+        yield warning("quorum", "Quorum holds with no votes to spare.", votes, advice)
     else:
         yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
 

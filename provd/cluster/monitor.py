@@ -293,10 +293,9 @@ class ClusterMonitor:
         began = [problems[key][0] for key in problems if key not in self._reported]
         ended = [self._reported[key][1] for key in self._reported if key not in problems]
         self._reported = problems
-        for message, level in [(text, Level.WARNING) for text in began] + [
-            (text, Level.INFO) for text in ended
-        ]:
-            await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
+        for messages, level in ((began, Level.WARNING), (ended, Level.INFO)):
+            for message in messages:
+                await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
 
     async def _check_ssh(self, cluster: Cluster) -> Mapping[str, SshFailed | None] | None:
         """Try an SSH login on all online nodes at once, and return each one's error, or None for a success.

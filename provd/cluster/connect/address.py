@@ -47,7 +47,8 @@ async def resolve(text: str, port: int) -> IPAddress:
     try:
         with trio.fail_after(SECONDS):
             found = await trio.socket.getaddrinfo(name, port, type=socket.SOCK_STREAM)
-        return machine_address(str(min(found, key=lambda info: info[0] != socket.AF_INET)[4][0]))
+        socket_address = min(found, key=lambda info: info[0] != socket.AF_INET)[4]
+        return machine_address(str(socket_address[0]))
     except (OSError, UnicodeError, trio.TooSlowError) as exc:
         raise Invalid(f"provd cannot resolve the name {name[:80]}: enter its IP address", "address") from exc
     except Invalid as exc:

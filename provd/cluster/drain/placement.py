@@ -268,7 +268,8 @@ class _Planner:
         """
         shares = [migration.needs.memory / max(self._memory[option.target], 1)]
         shares += [size / max(self._room[option.target, key], 1) for key, size in migration.copied.items()]
-        fit, is_last = -max(shares) if self._tight else max(shares), option.target in self._found.last_choice
+        fit = -max(shares) if self._tight else max(shares)
+        is_last = option.target in self._found.last_choice
         return (
             option.way is Way.RESTARTS,
             bool(option.missing),

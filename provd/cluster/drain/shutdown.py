@@ -104,18 +104,16 @@ async def _return_to_ha(context: Context) -> str:
     if not (sids := _unfinished_guests(context, RETURN_TO_HA)):
         return "there are none"
     try:
-        if context.has_unfinished(steps.END_MAINTENANCE.name) or not await steps.has_left_maintenance(
-            context
-        ):
+        must_end_maintenance = context.has_unfinished(steps.END_MAINTENANCE.name)
+        if must_end_maintenance or not await steps.has_left_maintenance(context):
             raise ClusterFailed(f"{context.node} is still in HA maintenance")
         if context.has_unfinished(unfinished_steps.BRING_BACK):
             raise ClusterFailed("its guests are not all back")
         if (await restart_of(context).progress()).is_busy:  # HA would stop them hard.
             raise ClusterFailed(f"{context.node} still shuts its guests down, or starts them")
         wanted = await _running(context) | await _left_off(context)
-        for service in await context.services.admin.services(
-            None
-        ):  # The owner may have changed or removed one.
+        # The owner may have changed or removed a service.
+        for service in await context.services.admin.services(None):
             if service.sid in sids and service.state in ("ignored", "ignore"):
                 await context.services.admin.run(manage_command(service.sid, started=service.vmid in wanted))
     except ClusterFailed as exc:

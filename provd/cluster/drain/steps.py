@@ -131,9 +131,8 @@ async def _undo_maintenance(context: Context) -> None:
 
     HA accepts no command for a node that has left.
     """
-    if context.has_unfinished(END_MAINTENANCE.name) and await context.services[ClusterLeave].is_listed(
-        context
-    ):
+    has_started = context.has_unfinished(END_MAINTENANCE.name)
+    if has_started and await context.services[ClusterLeave].is_listed(context):
         await _end_maintenance(context)
         await context.resolve(END_MAINTENANCE.name)
 

@@ -100,9 +100,9 @@ async def _back_up(context: Context, backed_up_guest: BackedUpGuest) -> None:
     """
     plan = _plan(context)
     runs = await remains.is_running(context.ask, backed_up_guest.kind, backed_up_guest.vmid)
-    await _save(
-        context, backed_up_guest := evolve(backed_up_guest, ran=True, backup="") if runs else backed_up_guest
-    )
+    if runs:
+        backed_up_guest = evolve(backed_up_guest, ran=True, backup="")
+    await _save(context, backed_up_guest)
     if runs:
         await context.report(
             Event.GUEST_STAYS, f"guest {backed_up_guest.label} shuts down until its node is back"

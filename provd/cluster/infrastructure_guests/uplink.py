@@ -60,11 +60,9 @@ async def why_cut_off(context: Context) -> str:
 
     A second DNS server or a spare router may do the job of the guest.
     """
-    servers = (
-        [server for server in dead_servers(context) if server.role in NETWORK]
-        if context.has_unfinished(START_NETWORK)
-        else []
-    )
+    if not context.has_unfinished(START_NETWORK):
+        return ""
+    servers = [server for server in dead_servers(context) if server.role in NETWORK]
     if not servers:
         return ""
     with trio.move_on_after(TRY_SECONDS):

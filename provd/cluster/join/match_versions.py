@@ -82,9 +82,8 @@ async def _match(context: Context) -> str:
     except ClusterFailed as exc:
         error = exc
     message = f"provd could not compare the packages of {context.node} with those of the cluster: {error}"
-    if context.has_unfinished(
-        MATCH_VERSIONS.name
-    ):  # apt may have left a system that must not restart or join.
+    # apt may have left a system that must not reboot or join.
+    if context.has_unfinished(MATCH_VERSIONS.name):
         raise UpdateFailed(message) from error
     if revival_of(context) is not None:  # A repair has no other node to compare it with.
         wanted, _ = await _read_wanted(context)

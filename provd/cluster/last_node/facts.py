@@ -148,10 +148,13 @@ def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, ConfigBackup
         backups += [
             (at, backup) for at, backup in config_backup.dated_history(db, host.id) if backup.is_regular
         ]
-    backups.sort(
-        key=lambda pair: (pair[1].id == wanted, not pair[1].facts.half_revived, pair[0], pair[1].id),
-        reverse=True,
-    )
+
+    def preference(dated: tuple[datetime, ConfigBackup]) -> tuple[bool, bool, datetime, int]:
+        """Return the sort key of a dated backup. The highest is the best."""
+        at, backup = dated
+        return backup.id == wanted, not backup.facts.half_revived, at, backup.id
+
+    backups.sort(key=preference, reverse=True)
     return backups
 
 

@@ -88,12 +88,14 @@ def locate_service(
     """Return where an export of a machine on the network is, as this node sees that machine."""
     service, guests = layout.identify(service)
     nodes = (name for name, other in layout.nodes.items() if service.is_machine(name, other.addresses))
-    if server := node.lower() if service.names & _LOOPBACK else next(nodes, ""):
+    is_loopback = service.names & _LOOPBACK
+    server = node.lower() if is_loopback else next(nodes, "")
+    if server:
         found = locate_path(export, server, layout, hops + 1)
         return evolve(
             found, exported_by=found.exported_by | {server}, guests=found.guests or guests, share=""
         )
-    is_known = service.macs or guests or service.names & _LOOPBACK
+    is_known = service.macs or guests or is_loopback
     return Location(guests=guests, unknown_server="" if is_known else service.host)
 
 
