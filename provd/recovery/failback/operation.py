@@ -112,15 +112,11 @@ async def _return(context: Context) -> str:
     Infrastructure guests and provd's own guest come last, because their restart can interrupt the work. If a
     guest fails, the others are still tried, and `ClusterFailed` is raised at the end.
     """
-    read, own, name = (
-        context.store.read,
-        context.services[Protection].own_guest.last,
-        context.host.hostname,
-    )
-    orders, known = (
-        read(lambda db: failback.orders(db, context.operation.id)),
-        read(infrastructure_guests.get),
-    )
+    read = context.store.read
+    own = context.services[Protection].own_guest.last
+    name = context.host.hostname
+    orders = read(lambda db: failback.orders(db, context.operation.id))
+    servers = read(infrastructure_guests.get)
     spares = read(lambda db: failback.spares(db, context.host_id))
     vmids = {
         *orders.guests,
@@ -135,10 +131,13 @@ async def _return(context: Context) -> str:
                 lambda change: guest_progress.put(change.db, context.operation.id, progress)
             )
 
+    def return_order(vmid: int) -> tuple[bool, bool, int]:
+        """Return a sort key: ordinary guests, then infrastructure guests, then provd's own guest."""
+        is_own = own is not None and vmid == own.vmid
+        return is_own, bool(servers.of_guest(vmid)), vmid
+
     problems, warnings = [], []
-    for vmid in sorted(
-        vmids, key=lambda vmid: (own is not None and vmid == own.vmid, bool(known.of_guest(vmid)), vmid)
-    ):
+    for vmid in sorted(vmids, key=return_order):
         await show(vmid, GuestStage.MOVING)
         try:
             if lacks := await _return_guest(context, vmid, orders):

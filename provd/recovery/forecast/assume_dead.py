@@ -38,7 +38,8 @@ class AssumedOutage(Outage):
             self.serving(place, node),
             *([server for server in way if server.role is role] for role in NETWORK),
         ]
-        return [server for group in jobs if all(peer.vmid in self.down for peer in group) for server in group]
+        all_down = (group for group in jobs if all(server.vmid in self.down for server in group))
+        return [server for group in all_down for server in group]
 
 
 @frozen(kw_only=True, slots=False, eq=False)

@@ -60,12 +60,14 @@ class Causes:
         for storage in self._storages(node):
             name, parsed = storage.storage, storage.parsed()
             inside = f", namespace {storage.namespace}" if storage.namespace else ""
+            if parsed.server:
+                location = f"{parsed.server}:{storage.export or storage.share or storage.datastore}{inside}"
+            else:
+                location = storage.path
             place = BackupPlace(
                 storage=name,
                 kind=storage.type,
-                location=f"{parsed.server}:{storage.export or storage.share or storage.datastore}{inside}"
-                if parsed.server
-                else storage.path,
+                location=location,
                 survives=tuple([failure for failure in Failure if await self._survives(name, node, failure)]),
                 servers=tuple(servers.candidates[vmid].label for vmid in sorted(servers.needed_for(name))),
                 is_encrypted=bool(storage.encryption_key),

@@ -79,10 +79,8 @@ class Forecaster:
             raise ClusterFailed("the node is in no cluster. Run `provd cluster connect`")
         if survey.guests is None or survey.ha_services is None:
             raise ClusterFailed("the cluster does not list its guests and HA services")
-        run, vmids = (
-            StorageTimeouts(partial(run_on, old_system.admin)).run,
-            [guest.vmid for guest in survey.guests],
-        )
+        run = StorageTimeouts(partial(run_on, old_system.admin)).run
+        vmids = [guest.vmid for guest in survey.guests]
         with one_dry_run():
             guests, reader = await RecoveryReader.open(run, ClusterView.of(survey), "", vmids)
             self._prune_cache(reader.storages, guests)

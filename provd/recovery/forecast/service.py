@@ -189,10 +189,8 @@ class Forecasts:
         if gone := [report.name for report in offline if (report.reading.away_since or last.at) > last.at]:
             return f"{listed(gone)} went offline after the last check"
         read, name = self.fleet.store.read_cached, last.node.lower()
-        before, seen = (
-            read(forecasts.record).homes,
-            {guest.vmid for guest in guests_in([last]) if guest.node == last.node},
-        )
+        before = read(forecasts.record).homes
+        seen = {guest.vmid for guest in guests_in([last]) if guest.node == last.node}
         present = (guest for guest in read(known_guests.everyone) if guest.node.lower() == name)
         new = [guest.label for guest in present if before.get(guest.vmid) != name and guest.vmid not in seen]
         return f"{listed(new)} came there after the last check" if new else ""

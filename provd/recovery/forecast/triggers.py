@@ -44,11 +44,9 @@ class Occasions:
         self._early = [began for began in self._early if abs(at - began) < DAY]
         if at - (record.tried_at or at) < FIRST_PAUSE * 3 ** len(self._early):
             return False
-        if (
-            is_wanted := bool(record.failures)
-            or self._has_doubt(record, at)
-            or self.store.read_cached(_has_changed)
-        ):
+        has_failed = bool(record.failures)
+        is_wanted = has_failed or self._has_doubt(record, at) or self.store.read_cached(_has_changed)
+        if is_wanted:
             self._early.append(at)
         return is_wanted
 
@@ -57,10 +55,8 @@ class Occasions:
 
         That is also so if there is no earlier result to compare with.
         """
-        known, last = (
-            self.store.read_cached(forecast.record).known,
-            self.store.read_cached(forecast.everyone),
-        )
+        known = self.store.read_cached(forecast.record).known
+        last = self.store.read_cached(forecast.everyone)
         is_back = any(result.problem and not node_deferral(self.store, name) for name, result in last.items())
         return is_back or known is None or known.wants_confirmation(record.tried_at or at, at)
 

@@ -48,11 +48,9 @@ class GuestOutlook:
         """Return the name of the guest's final backup, or "" if none exists or the guest has moved."""
         backed_up_guest = self.backed_up_guests.get(found.guest.vmid)
         may_exist = found.guest.is_backup_chosen or self.is_last_node
-        return (
-            backed_up_guest.backup
-            if backed_up_guest is not None and may_exist and not found.guest.has_moved
-            else ""
-        )
+        if backed_up_guest is None or not may_exist or found.guest.has_moved:
+            return ""
+        return backed_up_guest.backup
 
     def keeps_its_disks(self, found: GuestRecovery) -> bool:
         """Whether no volume of the guest is lost, and provd has shut down it or the servers of its disks."""

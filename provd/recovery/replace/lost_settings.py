@@ -22,4 +22,5 @@ def as_sentence(item: Item, node: str) -> str:
     size = wording.size(item.size) if item.size and item.size >= NOTABLE_SIZE else ""
     details = "; ".join(filter(None, (names, size)))
     download = " The saved settings have a copy to download." if title != item.title else ""
-    return f"provd does not restore {subject}{f' ({details})' if details else ''}{because}{reason}.{download}"
+    in_parentheses = f" ({details})" if details else ""
+    return f"provd does not restore {subject}{in_parentheses}{because}{reason}.{download}"

@@ -174,13 +174,17 @@ def _guests(facts: RescueFacts, request: RescueRequest) -> tuple[PlannedGuest, .
         ]
         if not stuck:
             break
-        rows[stuck[0].guest.vmid] = _row(facts, candidates[stuck[0].guest.vmid], stuck[0], {})
+        server = stuck[0]
+        rows[server.guest.vmid] = _row(facts, candidates[server.guest.vmid], server, {})
     for place in sorted(placed, key=lambda place: candidates[place.guest.vmid].depth):
         rows[place.guest.vmid] = _row(facts, candidates[place.guest.vmid], place, rows)
     rest = [explain.without_source(facts, guest, request) for guest in facts.guests if guest.vmid not in rows]
-    return tuple(
-        sorted([*rows.values(), *rest], key=lambda row: (not row.target, 0 if row.target else row.vmid))
-    )
+    return tuple(sorted([*rows.values(), *rest], key=_row_order))
+
+
+def _row_order(row: PlannedGuest) -> tuple[bool, int]:
+    """Return a sort key that keeps the rows with a target first, in their order, and sorts the rest by ID."""
+    return not row.target, 0 if row.target else row.vmid
 
 
 def _candidates(

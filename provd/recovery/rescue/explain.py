@@ -37,8 +37,9 @@ def settled(affected: AffectedGuest, request: RescueRequest) -> PlannedGuest | N
     guest = affected.guest
     if guest.runs:
         return _row(affected, Verdict.DONE, f"It runs on {guest.node}.")
-    needs_start = (affected.task or guest.ha_state) and not affected.was_off and not guest.is_template
-    if guest.is_node_online and not (needs_start if guest.is_whole else affected.task or guest.ha_state):
+    is_tracked = bool(affected.task or guest.ha_state)
+    needs_start = is_tracked and not affected.was_off and not guest.is_template
+    if guest.is_node_online and not (needs_start if guest.is_whole else is_tracked):
         return _row(affected, Verdict.DONE, f"It is on {guest.node}.")
     if affected.vmid in request.leave_out:
         return _row(

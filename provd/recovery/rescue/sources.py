@@ -139,10 +139,9 @@ def _awaited(servers: Sequence[Server], coming: Collection[int]) -> list[int]:
     One of two DNS servers is enough.
     """
     there = [server for server in servers if server.vmid in coming]
-    is_enough = len({(server.role, server.storage, server.path) for server in there}) == len(
-        {(server.role, server.storage, server.path) for server in servers}
-    )
-    return [server.vmid for server in there] if is_enough else []
+    covered = {(server.role, server.storage, server.path) for server in there}
+    needed = {(server.role, server.storage, server.path) for server in servers}
+    return [server.vmid for server in there] if len(covered) == len(needed) else []
 
 
 def backed_up(guest: StoredGuest) -> list[str]:
