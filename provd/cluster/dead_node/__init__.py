@@ -1,1 +1,5 @@
-"""What the replacement of a dead member would do, checked before anything changes."""
+"""Checks whether a node is really dead, and finds out how each of its guests can be recovered.
+
+Nothing here changes the cluster. Moving, restoring and starting guests is in `cluster/guests`, and the rescue
+and the replacement themselves are in `recovery`.
+"""

@@ -1,4 +1,4 @@
-"""Lists the backups with a guest's ID, and the places where provd could not look for them."""
+"""Lists the backups with a guest's ID, and the storages that provd could not search."""
 
 from collections.abc import Sequence
 
@@ -18,7 +18,10 @@ _LOCAL = "/var/lib/vz"
 async def list_backups(
     guest_query: GuestQuery, guest: StoredGuest, only: str = ""
 ) -> tuple[list[backups.ListedBackup], list[str]]:
-    """On all storages, or `only` on one. The newest comes first. Also returns where there may be more."""
+    """List the backups with the guest's ID, newest first, and the storages that could not be searched.
+
+    It searches all backup storages, or `only` the one with that name.
+    """
     storages = [
         evolve(storage, shared=0)
         if storage.is_shared and await is_local(guest_query, guest, storage)
@@ -27,16 +30,16 @@ async def list_backups(
         if only in ("", storage.storage) and "backup" in storage.content.split(",")
     ]
     own = [
-        (one, "" if one.is_shared else guest.node)
-        for one in storages
-        if _may_have_backups(guest_query, guest, one)
+        (storage, "" if storage.is_shared else guest.node)
+        for storage in storages
+        if _may_have_backups(guest_query, guest, storage)
     ]
     others = [
-        (one, node)
-        for one in storages
-        if not one.is_shared and not one.disable
+        (storage, node)
+        for storage in storages
+        if not storage.is_shared and not storage.disable
         for node in guest_query.view.online
-        if node != guest.node and one.is_on(node) and not guest_query.has_died(one.storage, node)
+        if node != guest.node and storage.is_on(node) and not guest_query.has_died(storage.storage, node)
     ]
     places = own + others if guest_query.is_rescue else own
     listed, unsearched = await _search(guest_query, guest, places)
@@ -53,11 +56,14 @@ async def list_backups(
     if not listed and not guest_query.is_rescue and guest_query.node not in guest_query.view.online:
         # Such a storage is often configured for all nodes, and exists only on one.
         listed, _ = await _search(guest_query, guest, others)
-    return sorted(listed, key=lambda one: one.at, reverse=True), unsearched
+    return sorted(listed, key=lambda backup: backup.at, reverse=True), unsearched
 
 
 async def is_local(guest_query: GuestQuery, guest: StoredGuest, storage: StorageDefinition) -> bool:
-    """Whether only the guest's node can show what it has there. A directory's `shared` is only a claim."""
+    """Whether only the guest's own node can list its backups on this storage.
+
+    The `shared` flag of a directory is only a claim, so it is checked against the mounts of the nodes.
+    """
     if not storage.is_shared or not storage.is_directory:
         return not storage.is_shared
     nodes = _readers(guest_query, guest, storage)
@@ -89,7 +95,10 @@ async def _unmounted(guest_query: GuestQuery, node: str, storages: Sequence[Stor
 async def _search(
     guest_query: GuestQuery, guest: StoredGuest, places: Sequence[tuple[StorageDefinition, str]]
 ) -> tuple[list[backups.ListedBackup], list[str]]:
-    """Each storage that is not shared comes with a node."""
+    """List the guest's backups in these places, and return them with the places that did not answer.
+
+    A place is a storage and a node. The node is empty if the storage is shared.
+    """
 
     async def read(place: tuple[StorageDefinition, str]) -> Sequence[backups.ListedBackup] | NoAnswer:
         storage, node = place
@@ -101,15 +110,20 @@ async def _search(
         if isinstance(answer, NoAnswer):
             unsearched.append(_place_name(guest, storage, node))
         else:
-            listed += [evolve(it, node=node) for it in answer]
+            listed += [evolve(backup, node=node) for backup in answer]
     return listed, unsearched
 
 
 def _place_name(guest: StoredGuest, storage: StorageDefinition, node: str) -> str:
+    """Return the storage's name for a message, with "of NODE" if it is on another node than the guest."""
     return storage.storage + ("" if node in ("", guest.node) else f" of {node}")
 
 
 def _may_have_backups(guest_query: GuestQuery, guest: StoredGuest, storage: StorageDefinition) -> bool:
+    """Whether the storage is shared, or is on the guest's node and may still hold its backups.
+
+    A storage that cannot be listed does not count if it was on the system disk, or is the unused `local`.
+    """
     if storage.is_shared:
         return True
     place = guest_query.saved_place(backups_in(storage.storage), guest.node)
@@ -119,8 +133,11 @@ def _may_have_backups(guest_query: GuestQuery, guest: StoredGuest, storage: Stor
 
 
 def _readers(guest_query: GuestQuery, guest: StoredGuest, storage: StorageDefinition) -> list[str]:
-    """The guest's own node is the best one, because a restore reads the backup there."""
-    nodes = [one for one in guest_query.view.online if storage.is_on(one) and not storage.disable]
+    """Return the online nodes that can list this storage for the guest. None can if its server is dead.
+
+    If the guest's own node can, it is the only one returned, because a restore reads the backup there.
+    """
+    nodes = [node for node in guest_query.view.online if storage.is_on(node) and not storage.disable]
     if guest_query.outage.why_dead(storage.storage, guest.node):
         return []
     if guest.node in nodes:

@@ -1,4 +1,4 @@
-"""Finds the newest backup that is fit for a guest of a dead member."""
+"""Finds the newest usable backup of a dead node's guest."""
 
 import re
 import shlex
@@ -23,24 +23,24 @@ from provd.proxmox.read.guests import StoredGuest
 from provd.proxmox.read.probe import NoAnswer, each
 
 BACKUPS_READ = 5
-"""provd opens so many fit backups of a guest, and gives a storage up after so many have failed to open."""
+"""How many usable backups of a guest provd opens, and after how many unreadable ones it skips a storage."""
 UNFIT_READ = 240
-"""On each storage, it passes over so many of other guests, or without disks: ten days of hourly backups."""
+"""How many backups of other guests, or without disks, provd skips per storage: ten days of hourly backups."""
 LOCKED_READ = 30
-"""The same for backups with another encryption key, each of which costs a command in each search."""
+"""How many backups with another encryption key provd skips per storage. Each costs a command per search."""
 _OTHER_KEY = re.compile(r"(wrong|missing) key|manifest has no signature")
-"""The words of proxmox-backup-client."""
+"""Matches the errors of proxmox-backup-client about a wrong or missing encryption key."""
 OPENED_TOGETHER = 12
-"""One command opens so many backups, one after the other."""
+"""How many backups one command opens, one after the other."""
 
 
 async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> None:
-    """Open the newest backup of each guest that has a local disk, with few commands."""
-    shared = {name for name, one in guest_query.storages.items() if one.is_shared}
-    local = [guest for guest in guests if any(one.storage not in shared for one in guest.disks)]
+    """Cache the contents of the newest backup of each guest that has a local disk, with few commands."""
+    shared = {name for name, storage in guest_query.storages.items() if storage.is_shared}
+    local = [guest for guest in guests if any(disk.storage not in shared for disk in guest.disks)]
     wanted: dict[str, list[backups.ListedBackup]] = {}
     for guest, (listed, _) in zip(local, await each(partial(list_backups, guest_query), local), strict=True):
-        newest = next((one for one in listed if not one.defect), None)
+        newest = next((backup for backup in listed if not backup.defect), None)
         if newest is not None and newest not in guest_query.opened:
             wanted.setdefault(holders(guest_query, guest, newest)[0], []).append(newest)
     batches = [
@@ -54,6 +54,7 @@ async def read_ahead(guest_query: GuestQuery, guests: Sequence[StoredGuest]) -> 
 async def _open_together(
     guest_query: GuestQuery, batch: tuple[str, tuple[backups.ListedBackup, ...]]
 ) -> None:
+    """Read the contents of a batch of backups on one node into the query's cache. A failure is ignored."""
     node, listing = batch
     answer = await guest_query.probe.ask([node], backups.read_contents, node, listing)
     guest_query.opened.update({} if isinstance(answer, NoAnswer) else answer)
@@ -61,22 +62,23 @@ async def _open_together(
 
 @define
 class _Search:
-    """Opens the backups with a guest's ID, the newest first. Unfit ones do not hide those behind them."""
+    """A search that opens the backups with a guest's ID, newest first, and skips the unusable ones."""
 
     guest_query: GuestQuery
     guest: StoredGuest
     waiting: list[backups.ListedBackup]
     is_chosen: bool
     unfit: dict[backups.ListedBackup, str] = Factory(dict)
-    """Each with the reason."""
+    """The unusable backups, each with the reason."""
     unread: list[backups.ListedBackup] = Factory(list)
-    """Those among them that may still be fit."""
+    """The backups in `unfit` that were not read, and so may still be usable."""
     choosable: list[backups.ListedBackup] = Factory(list)
-    """Those among them that only differ in their uid."""
+    """The backups in `unfit` that only differ from the guest in their uid."""
     _fit_count: int = 0
     _misses: Counter[tuple[str, str, int]] = Factory(Counter)
 
     async def next_fit(self) -> tuple[backups.ListedBackup, Backup] | None:
+        """Return the next older usable backup, or None if none is left or `BACKUPS_READ` were returned."""
         while self.waiting and self._fit_count < BACKUPS_READ:
             listed = self.waiting.pop(0)
             if listed.defect:
@@ -87,9 +89,16 @@ class _Search:
         return None
 
     async def _open(self, listed: backups.ListedBackup) -> Backup | None:
+        """Read a backup's contents, and return it if it is usable.
+
+        Otherwise record why not, and return None.
+        """
         guest_query, nodes = self.guest_query, holders(self.guest_query, self.guest, listed)
         if listed not in guest_query.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
-            batch = (listed, *(other for other in self._beside(listed) if other not in guest_query.opened))
+            batch = (
+                listed,
+                *(other for other in self._waiting_in_same_place(listed) if other not in guest_query.opened),
+            )
             await _open_together(guest_query, (nodes[0], batch[:OPENED_TOGETHER]))
         content: backups.BackupContent | NoAnswer
         if listed in guest_query.opened:
@@ -99,7 +108,7 @@ class _Search:
         if isinstance(content, NoAnswer):
             self.unread.append(listed)
             limit = LOCKED_READ if _OTHER_KEY.search(content.reason) else BACKUPS_READ
-            self._pass_over(listed, f"it cannot be read ({content.reason})", limit)
+            self._skip(listed, f"it cannot be read ({content.reason})", limit)
             return None
         guest_query.opened[listed] = content
         backup = backup_of(self.guest, listed, content)
@@ -108,46 +117,55 @@ class _Search:
             has_system = self.guest.has_system_in(content.holds)
             if has_system and not backups.why_unfit(content, self.guest, is_chosen=True):
                 self.choosable.append(listed)
-            self._pass_over(listed, reason, UNFIT_READ)
+            self._skip(listed, reason, UNFIT_READ)
             return None
         return backup
 
-    def _pass_over(self, listed: backups.ListedBackup, reason: str, limit: int) -> None:
+    def _skip(self, listed: backups.ListedBackup, reason: str, limit: int) -> None:
+        """Record a backup as unusable.
+
+        After `limit` such backups in one place, skip the rest of that place.
+        """
         self.unfit[listed] = reason
         self._misses[key := (*listed.place, limit)] += 1
         if self._misses[key] == limit:
-            self.unread += (rest := self._beside(listed))
+            self.unread += (rest := self._waiting_in_same_place(listed))
             self.unfit |= dict.fromkeys(rest, f"the search has stopped after {limit} unusable backups there")
             self.waiting = [other for other in self.waiting if other not in self.unfit]
 
-    def _beside(self, listed: backups.ListedBackup) -> list[backups.ListedBackup]:
+    def _waiting_in_same_place(self, listed: backups.ListedBackup) -> list[backups.ListedBackup]:
+        """Return the unopened backups without a defect that are in the same place as this one."""
         return [other for other in self.waiting if other.place == listed.place and not other.defect]
 
 
 async def with_backup(
-    guest_query: GuestQuery, guest: StoredGuest, found: GuestCondition, wanted: str
+    guest_query: GuestQuery, guest: StoredGuest, condition: GuestCondition, wanted: str
 ) -> GuestCondition:
-    """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
+    """Return the guest's state with its newest usable backup, or with the `wanted` one.
+
+    It also adds older backups that have the volumes which that one lacks, the backups that were skipped, and
+    the storages that could not be searched.
+    """
     listing, unsearched = await list_backups(guest_query, guest, wanted.partition(":")[0])
     search = _Search(guest_query, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
-    kept = split_volumes(found, elsewhere=guest_query.is_rescue).kept
-    needed = {volume.key for volume in found.volumes if volume.key not in kept and not volume.is_path}
+    kept = split_volumes(condition, elsewhere=guest_query.is_rescue).kept
+    needed = {volume.key for volume in condition.volumes if volume.key not in kept and not volume.is_path}
     best, behind = await _best(search, needed)
     passed_over = dict(search.unfit)
     if best is not None:
         listed, backup = best
         older = await _older(search, behind, needed - backup.holds)
         obstacle = await _obstacle(guest_query, guest, listed)
-        found = evolve(found, backup=backup, older=older, restore_obstacle=obstacle)
+        condition = evolve(condition, backup=backup, older=older, restore_obstacle=obstacle)
     opened = (row for row in passed_over if row in guest_query.opened)
     foreign = {row.storage for row in opened if backups.is_foreign(guest_query.opened[row], guest)}
-    copies = [copy for copy in (found.backup, found.replica) if copy is not None]
+    copies = [copy for copy in (condition.backup, condition.replica) if copy is not None]
     newer = [row for row in search.choosable if all(row.at > copy.at for copy in copies)]
     return evolve(
-        found,
+        condition,
         backup_advice=_how_to_choose(guest_query, guest, newer[0]) if newer else "",
         is_backup_chosen=bool(wanted),
-        unsearched=[*found.unsearched, *unsearched],
+        unsearched=[*condition.unsearched, *unsearched],
         unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(guest_query, guest, name)],
         passed_over=_by_reason(passed_over | {row: search.unfit[row] for row in search.unread}),
         has_unread_backup=bool(search.unread),
@@ -156,6 +174,7 @@ async def with_backup(
 
 
 def _how_to_choose(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    """Return advice with the command that restores this backup although it has another uid than the guest."""
     arguments = f"{guest_query.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
     rescue, at_home = f"`provd host rescue {arguments}`", f"`provd host guests {arguments}`"
     if guest_query.is_rescue or listed.node not in ("", guest.node):
@@ -185,17 +204,20 @@ async def _best(
 
 
 async def _older(search: _Search, opened: list[Backup], lacking: set[str]) -> dict[str, str]:
-    """Return an older backup for each lacking volume that has one, because it was excluded lately."""
+    """Map each lacking volume to the newest older backup that has it, and open more backups as needed.
+
+    A volume can have been excluded from the backups only recently.
+    """
     while lacking.difference(*(backup.holds for backup in opened)) and (fit := await search.next_fit()):
         opened = [*opened, fit[1]]
-    found: dict[str, str] = {}
+    older: dict[str, str] = {}
     for backup in opened:
-        found |= dict.fromkeys(sorted(backup.holds & lacking - found.keys()), backup.volume)
-    return found
+        older |= dict.fromkeys(sorted(backup.holds & lacking - older.keys()), backup.volume)
+    return older
 
 
 def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
-    """Name the newest backup for each reason, and count the others."""
+    """Return a phrase for each reason to skip backups, which names the newest one and counts the others."""
     volumes = defaultdict[str, list[str]](list)
     for listed, reason in unfit.items():
         volumes[reason].append(listed.volume)
@@ -206,6 +228,7 @@ def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
 
 
 async def _is_in_dead_node(guest_query: GuestQuery, guest: StoredGuest, name: str) -> bool:
+    """Whether this backup storage is local to the guest's offline node, and on one of its data disks."""
     storage = guest_query.storages.get(name)
     if storage is None or storage.disable or guest.node in guest_query.view.online:
         return False
@@ -214,6 +237,7 @@ async def _is_in_dead_node(guest_query: GuestQuery, guest: StoredGuest, name: st
 
 
 async def _obstacle(guest_query: GuestQuery, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    """Return why the guest cannot be restored from this backup, or an empty string if it can."""
     storage = guest_query.storages[listed.volume.partition(":")[0]]
     if not guest_query.is_rescue and listed.node not in ("", guest.node):
         return f"Only {listed.node} has it. `provd host rescue {guest_query.node.lower()}` restores it there."

@@ -4,8 +4,11 @@ from provd.proxmox.read.guests import StoredGuest
 
 
 def boot_disk(guest: StoredGuest) -> str:
-    """A virtual machine without it would count as running, and serve nobody."""
-    keys = [one.key for one in guest.disks if guest.has_system_in([one.key])]
+    """Return the key of the disk from which the guest boots, or an empty string if it has no system disk.
+
+    A virtual machine without that disk would count as running, and serve nobody.
+    """
+    keys = [disk.key for disk in guest.disks if guest.has_system_in([disk.key])]
     named = [
         *guest.config.options("boot").get("order", "").split(";"),
         guest.config.settings.get("bootdisk", ""),

@@ -30,6 +30,7 @@ def _is_clock_set_back(operation: Operation) -> bool:
 
 
 async def record_sign_of_life(context: Context) -> None:
+    """Record, once per operation, that the node has run since the owner confirmed that it is off."""
     if not await _is_recorded(context):
         record = signs_of_life.new_record(context.operation)
         await context.fleet.change(lambda change: change.note(record))
@@ -50,6 +51,7 @@ async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
 
 
 async def _is_recorded(context: Context) -> bool:
+    """Whether a sign of life of the node is recorded for this operation. It first writes pending changes."""
     await context.fleet.write_pending()
     return context.store.read(lambda db: signs_of_life.is_recorded(db, context.operation))
 

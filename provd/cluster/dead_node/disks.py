@@ -1,4 +1,4 @@
-"""Tells from the snapshot of a dead member on which of its disks a volume was."""
+"""Tells from the configuration backup of a dead node on which of its disks a volume was."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
@@ -23,10 +23,12 @@ from provd.proxmox.read.guests import StorageDefinition
 
 @frozen
 class DeadNode:
+    """What provd knows about the disks, mounts and addresses of a dead node."""
+
     settings: Settings | None = None
-    """None: there is no snapshot."""
+    """The contents of its configuration backup, or None if there is none."""
     new_disks: Sequence[Disk] | None = None
-    """Those of its next machine. None: provd has not seen them."""
+    """The disks of its next machine, or None if provd has not seen them."""
     addresses: frozenset[str] = frozenset()
 
     def in_cluster(
@@ -39,8 +41,8 @@ class DeadNode:
         """Return the layout of its cluster, in which the other nodes only have shares and no disks."""
         parsed = {storage.storage: storage.parsed() for storage in storages.values()}
         layouts = {name.lower(): self._layout} if name else {}
-        for member in members:
-            layouts.setdefault(member.name.lower(), NodeLayout(addresses=member.addresses))
+        for node in members:
+            layouts.setdefault(node.name.lower(), NodeLayout(addresses=node.addresses))
         nodes = {
             node: layout.with_shares(node, servers.services, parsed.values())
             for node, layout in layouts.items()
@@ -48,7 +50,10 @@ class DeadNode:
         return ClusterLayout(storages=parsed, servers=servers, nodes=nodes)
 
     def place_of(self, location: Location, name: str) -> Place:
-        """Return what has become of a location. A share that it had mounted counts as a data disk."""
+        """Return whether a location was on the system disk, a data disk or a missing disk of the node `name`.
+
+        A share that the node had mounted counts as a data disk. Anything else is `UNKNOWN`.
+        """
         if location.node != name.lower():
             return Place.DATA_DISK if location.share in self._layout.mounts else Place.UNKNOWN
         match survives(location, Loss(node=name)):
@@ -61,6 +66,7 @@ class DeadNode:
 
     @cached_property
     def _layout(self) -> NodeLayout:
+        """The node's addresses, mounts and disks according to its configuration backup."""
         if self.settings is None:
             return NodeLayout(addresses=self.addresses)
         disks = disks_of(self.settings)
@@ -77,37 +83,47 @@ class DeadNode:
 
     @cached_property
     def _missing(self) -> frozenset[str]:
+        """The devices of the node's old disks whose data is certainly not in its next machine."""
         disks = disks_of(self.settings)
         return frozenset(disk.device for disk in missing_disks(disks, disks, self.new_disks))
 
 
 def node_name(host: Host, old: Settings | None) -> str:
-    """For a node that the cluster no longer lists. Hosts have names in lower case, but nodes need not."""
+    """Return a host's node name as its configuration backup spells it, or else its hostname.
+
+    It is for a node that the cluster no longer lists. Hosts have names in lower case, but nodes need not.
+    """
     saved = old.read("etc/hostname").strip().partition(".")[0] if old is not None else ""
     return saved if saved.lower() == host.hostname else host.hostname
 
 
 def disks_of(old: Settings | None) -> Sequence[Disk]:
-    """With their contents. Empty: unknown."""
+    """Return the disks in a configuration backup, with their contents. Empty if they are unknown."""
     machine = machine_of(old) if old is not None else None
     if machine is None:
         return ()
-    held = {one: tuple(machine.contents.get(one.device, ())) for one in machine.identity.disks}
-    return [evolve(one, contents=what, system=RUNNING_SYSTEM in what) for one, what in held.items()]
+    held = {disk: tuple(machine.contents.get(disk.device, ())) for disk in machine.identity.disks}
+    return [
+        evolve(disk, contents=contents, system=RUNNING_SYSTEM in contents) for disk, contents in held.items()
+    ]
 
 
 def missing_disks(wanted: Sequence[Disk], old: Sequence[Disk], new: Sequence[Disk] | None) -> list[Disk]:
-    """Those of the `old` machine whose data is certainly not in the `new` one."""
+    """Return the `wanted` disks of the `old` machine whose data is certainly not in the `new` one."""
     if new is None:
         return []
-    found = ((one, find_again(one, old, new, same_boot=False)) for one in wanted if stable_name(one, old))
-    return [one for one, now in found if now is None or _is_overwritten(one, now)]
+    pairs = ((disk, find_again(disk, old, new, same_boot=False)) for disk in wanted if stable_name(disk, old))
+    return [disk for disk, now in pairs if now is None or _is_overwritten(disk, now)]
 
 
 def overwritten_disks(wanted: Sequence[Disk], old: Sequence[Disk], new: Sequence[Disk]) -> list[Disk]:
-    return [one for one in missing_disks(wanted, old, new) if find_again(one, old, new, same_boot=False)]
+    """Return the `wanted` disks of the `old` machine that are in the `new` one, but were installed over."""
+    return [disk for disk in missing_disks(wanted, old, new) if find_again(disk, old, new, same_boot=False)]
 
 
 def _is_overwritten(before: Disk, now: Disk) -> bool:
-    """Also by an earlier installation. Only the installer's own pool and group prove that."""
+    """Whether a system was installed on this disk since `before`, also by an earlier installation.
+
+    Apart from the running system, only the installer's own ZFS pool or volume group proves that.
+    """
     return now.system or bool(installer_pools(now.contents) - installer_pools(before.contents))

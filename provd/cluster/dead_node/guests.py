@@ -1,6 +1,6 @@
-"""Finds the fate of each guest of a member that has died, by asking the members that run.
+"""Finds the recovery option for each guest of a dead node, by querying the nodes that run.
 
-The member itself can be among them, once it has a new system. It can be the only one.
+The node itself can be among them, once it has a new system. It can be the only one.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -41,7 +41,7 @@ from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe, RunOn, each
 
 Located = tuple[Place, str]
-"""With a note."""
+"""Where a volume is, and a note for the owner."""
 
 
 async def read_recoveries(
@@ -53,15 +53,18 @@ async def read_recoveries(
     dead: DeadNode | None = None,
     backed_up_guests: Mapping[int, BackedUpGuest] = MappingProxyType({}),
 ) -> Sequence[GuestRecovery]:
-    """Of the guests on `node`, and of the `others` wherever they are. Raises `ClusterFailed`."""
+    """Return the recovery options of the guests on `node`, and of the `others` wherever they are.
+
+    Raises `ClusterFailed`.
+    """
     guests, reader = await RecoveryReader.open(run_on, view, node, others, dead=dead)
 
     async def fate(guest: StoredGuest) -> GuestRecovery:
-        """Another backup only counts if the final one is known to be of no use."""
+        """Return the guest's recovery option. Another backup only counts if its final backup is of no use."""
         if (backed_up_guest := backed_up_guests.get(guest.vmid)) is not None and backed_up_guest.backup:
-            found = await reader.fate(guest, backed_up_guest.backup)
-            if found.guest.backup or backed_up_guest.backup.partition(":")[0] in found.guest.unsearched:
-                return found
+            recovery = await reader.fate(guest, backed_up_guest.backup)
+            if recovery.guest.backup or backed_up_guest.backup.partition(":")[0] in recovery.guest.unsearched:
+                return recovery
         return await reader.fate(guest)
 
     return await each(fate, guests)
@@ -69,6 +72,8 @@ async def read_recoveries(
 
 @frozen(kw_only=True, eq=False)
 class RecoveryReader(GuestQuery):
+    """Queries the cluster for the volumes, backups and replicas of a dead node's guests."""
+
     @classmethod
     async def open(
         cls,
@@ -80,7 +85,10 @@ class RecoveryReader(GuestQuery):
         dead: DeadNode | None = None,
         defined: Mapping[str, StorageDefinition] | None = None,
     ) -> tuple[Sequence[StoredGuest], "RecoveryReader"]:
-        """`defined` has the storages, if they were just read. Raises `ClusterFailed`."""
+        """Read the guests of `node` and the `others`, and return them with a reader for them.
+
+        `defined` has the storages, if they were just read. Raises `ClusterFailed`.
+        """
         probe = Probe(run_on)
         guests = await probe.ask(view.online, remains.read_guests, node, tuple(others))
         if isinstance(guests, NoAnswer):
@@ -90,7 +98,7 @@ class RecoveryReader(GuestQuery):
             storages = await probe.ask(view.online, remains.read_storages)
         if isinstance(storages, NoAnswer):
             raise ClusterFailed(storages.reason)
-        vmids = tuple(one.vmid for one in guests)
+        vmids = tuple(guest.vmid for guest in guests)
         servers = known_servers(
             view.servers, guests, storages.values(), node, dead.settings if dead else None
         )
@@ -106,11 +114,14 @@ class RecoveryReader(GuestQuery):
         )
 
     async def fate(self, guest: StoredGuest, backup: str = "") -> GuestRecovery:
-        """With `backup`, no other one counts."""
-        listed = next((one for one in self.view.guests if one.vmid == guest.vmid), None)
+        """Check the guest's volumes, replicas and backups, and return how it can be recovered.
+
+        If `backup` is given, no other backup counts.
+        """
+        listed = next((other for other in self.view.guests if other.vmid == guest.vmid), None)
         service, is_online = self.view.service(guest.vmid), guest.node in self.view.online
         volumes = await self.disks(guest)
-        found = GuestCondition(
+        condition = GuestCondition(
             vmid=guest.vmid,
             kind=guest.kind,
             name=guest.name or (listed.name if listed else ""),
@@ -125,60 +136,75 @@ class RecoveryReader(GuestQuery):
             is_unfinished=guest.config.settings.get("lock") == "create",
             ha_state=service.state if service else "",
         )
-        if not found.runs and not found.is_template:
-            missing = await self._missing_paths(guest) if found.is_whole and is_online else []
-            found = evolve(found, start_obstacles=[*await self._start_obstacles(guest), *missing])
-        if not found.is_whole and not found.runs:
-            found = await with_backup(self, guest, await self._with_replica(guest, found), backup)
-            found = evolve(found, missing_room=await missing_at_home(self, guest, found))
-        fate = with_way_to_detach(recovery_of(self.outage.explain(found), self.view.at), guest)
-        return with_advice_to_return(fate, guest, self.node, self.view)
+        if not condition.runs and not condition.is_template:
+            missing = await self._missing_paths(guest) if condition.is_whole and is_online else []
+            condition = evolve(condition, start_obstacles=[*await self._start_obstacles(guest), *missing])
+        if not condition.is_whole and not condition.runs:
+            condition = await with_backup(self, guest, await self._with_replica(guest, condition), backup)
+            condition = evolve(condition, missing_room=await missing_at_home(self, guest, condition))
+        recovery = with_way_to_detach(recovery_of(self.outage.explain(condition), self.view.at), guest)
+        return with_advice_to_return(recovery, guest, self.node, self.view)
 
     async def disks(self, guest: StoredGuest) -> list[VolumeCondition]:
+        """Return for each disk of the guest where it is, or that it is gone."""
         return await each(partial(self._disk, guest), guest.disks)
 
     async def _start_obstacles(self, guest: StoredGuest) -> list[str]:
-        """A start resumes a suspended guest, and the lock of a restore has its own rule."""
-        found = []
+        """Return a sentence for each lock or missing CD image that keeps the guest from starting.
+
+        Two locks do not count: a start resumes a suspended guest, and the lock of a restore has its own rule.
+        """
+        obstacles = []
         if (lock := guest.config.settings.get("lock", "")) not in ("", "create", "suspended"):
             command = f"{guest.program} unlock {guest.vmid}"
-            found.append(f"It has the lock `{one_line(lock)}`. If no task uses it, run `{command}`.")
-        for one in guest.config.volumes():
-            if one.is_cdrom and ":iso/" in one.name and (await self._volume(guest.node, one)).place in GONE:
-                command = f"qm set {guest.vmid} --{one.key} none,media=cdrom"
-                found.append(f"Its CD image is gone, so it only starts after `{command}`.")
-        return found
+            obstacles.append(f"It has the lock `{one_line(lock)}`. If no task uses it, run `{command}`.")
+        for volume in guest.config.volumes():
+            if (
+                volume.is_cdrom
+                and ":iso/" in volume.name
+                and (await self._volume(guest.node, volume)).place in GONE
+            ):
+                command = f"qm set {guest.vmid} --{volume.key} none,media=cdrom"
+                obstacles.append(f"Its CD image is gone, so it only starts after `{command}`.")
+        return obstacles
 
     async def _missing_paths(self, guest: StoredGuest) -> list[str]:
-        """Return what its node lacks for it. The plan of a rescue compares that with all nodes itself."""
+        """Return a sentence for each bridge, device or directory of the guest that its node lacks.
+
+        It is empty for a rescue, whose plan compares those with all nodes itself.
+        """
         return [] if self.is_rescue else await missing_paths(self.probe, guest)
 
     async def _runs(self, guest: StoredGuest) -> bool:
-        """The cluster can still list the status that the old system has reported."""
+        """Ask the guest's node whether it runs. The cluster can still list the status from the old system."""
         return await self.probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
 
     async def _disk(self, guest: StoredGuest, volume: Volume) -> VolumeCondition:
-        """While a guest has the lock of a restore, a volume with the right name can be another one."""
+        """Return where one disk of the guest is, allowing for an unfinished restore.
+
+        While a guest has the lock of a restore, a volume with the right name can be another one.
+        """
         storage = self.storages.get(volume.storage)
         if guest.config.settings.get("lock") != "create" or storage is None:
             return _unless_hidden(await self._volume(guest.node, volume), guest, storage)
         if guest.node != self.node and not storage.is_shared:
-            place, note = await self._look_for(self.node, volume)
+            place, note = await self._find_volume(self.node, volume)
             return VolumeCondition(
                 volume.key, volume.name, Place.DATA_DISK if place is Place.PRESENT else place, note
             )
-        found = await self._volume(guest.node, volume)
-        if guest.node != self.node or guest.is_set_aside or not found.is_found:
-            return found
+        condition = await self._volume(guest.node, volume)
+        if guest.node != self.node or guest.is_set_aside or not condition.is_found:
+            return condition
         if storage.is_shared:  # A rescue sets that lock too, and keeps such a volume.
-            return evolve(found, place=Place.UNKNOWN, note=f"{volume.name} may be half written")
-        return evolve(found, place=Place.HALF_WRITTEN, note=volume.name)
+            return evolve(condition, place=Place.UNKNOWN, note=f"{volume.name} may be half written")
+        return evolve(condition, place=Place.HALF_WRITTEN, note=volume.name)
 
     async def _volume(self, home: str, volume: Volume) -> VolumeCondition:
-        place, note = await self._look_for(home, volume)
+        """Return where a volume of a guest on `home` is. If it is not there, also check the dead node."""
+        place, note = await self._find_volume(home, volume)
         if home != self.node and place in (Place.ABSENT, Place.UNKNOWN):
             # HA also moves a guest whose disks stay behind.
-            behind, _ = await self._look_for(self.node, volume)
+            behind, _ = await self._find_volume(self.node, volume)
             if behind in (Place.PRESENT, Place.DATA_DISK):
                 unread = f"; {home} may have it too: {note}" if note and volume.storage else ""
                 place, note = Place.DATA_DISK, f"of {self.node}{unread}"
@@ -186,20 +212,22 @@ class RecoveryReader(GuestQuery):
                 place = behind
         return VolumeCondition(volume.key, volume.name, place, note)
 
-    async def _look_for(self, home: str, volume: Volume) -> Located:
+    async def _find_volume(self, home: str, volume: Volume) -> Located:
+        """Return where a volume or path is as seen from `home`, by a query or the configuration backup."""
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
         if not volume.storage:
-            return await self._look_for_path(home, volume)
+            return await self._find_path(home, volume)
         if (storage := self.storages.get(volume.storage)) is None:
             return Place.UNKNOWN, f"there is no storage {volume.storage}"
         if home in self.view.online:
-            return await self._look_on(home, storage, volume)
+            return await self._find_on_node(home, storage, volume)
         if storage.is_shared:
             return await self._look_on_shared(storage, volume)
         return self.saved_place(volume.name, home), ""
 
-    async def _look_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
+    async def _find_on_node(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
+        """Ask the online node `home` whether this storage has the volume, and return its place."""
         is_remote = storage.is_shared and not storage.needs_shared_flag
         listed = await self.probe.ask([home], remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
@@ -211,11 +239,14 @@ class RecoveryReader(GuestQuery):
         return Place.ABSENT, ""
 
     async def _look_on_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
-        """`shared` is only a claim. A client can also still show the files of a server that has died."""
+        """Ask the online nodes whether a shared storage has the volume, and return its place with a note.
+
+        `shared` is only a claim. A client can also still show the files of a server that has died.
+        """
         if self.is_served_by_dead(storage.storage):
             place = Place.DATA_DISK if self.is_rescue else Place.UNREACHABLE  # A rescue leaves it there.
             return place, f"{self.node} was the server of {storage.storage}"
-        nodes = [one for one in self.view.online if storage.is_on(one)]
+        nodes = [node for node in self.view.online if storage.is_on(node)]
         listed = await self.probe.ask(nodes, remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
             return Place.UNREACHABLE, f"{storage.storage}: {listed.reason}"
@@ -233,10 +264,11 @@ class RecoveryReader(GuestQuery):
             return Place.SYSTEM_DISK if is_gone else Place.UNKNOWN, note
         return Place.ABSENT, ""
 
-    async def _look_for_path(self, home: str, volume: Volume) -> Located:
+    async def _find_path(self, home: str, volume: Volume) -> Located:
+        """Return where a bind mount or device is: on a share, on `home`, or on a disk of the dead node."""
         is_online = home in self.view.online
         nodes = [home] if is_online else self.view.online
-        nodes = [one for one in nodes if not self.is_served_by_dead(volume.name, one)]
+        nodes = [node for node in nodes if not self.is_served_by_dead(volume.name, node)]
         if not volume.shared:
             others = [node for node in nodes if node != self.node]
             nodes = list(compress(others, await each(partial(self._has_same_share, volume.name), others)))
@@ -246,18 +278,25 @@ class RecoveryReader(GuestQuery):
             return self.saved_place(volume.name, home), ""
         if problem := await self._why_not_there(home, volume.name):
             return Place.UNKNOWN, problem
-        found = await self.probe.ask([home], remains.read_directory, volume.name)
-        if isinstance(found, NoAnswer):
-            return Place.UNKNOWN, found.reason
-        return Place.PRESENT, f"{volume.name} is empty" if found.is_empty else ""
+        directory = await self.probe.ask([home], remains.read_directory, volume.name)
+        if isinstance(directory, NoAnswer):
+            return Place.UNKNOWN, directory.reason
+        return Place.PRESENT, f"{volume.name} is empty" if directory.is_empty else ""
 
     async def _has_same_share(self, path: str, node: str) -> bool:
-        """As the old system had at that path. Few owners mark a bind mount of a share as `shared`."""
-        for one in self.storages.values():
-            if one.is_shared and one.path and PurePosixPath(path).is_relative_to(one.path):
-                return one.is_on(self.node) and one.is_on(node) and not self.is_served_by_dead(one.storage)
-        mounts = [one for one in self.servers.services if one.has_path(path)]
-        old, new = ([it for it in mounts if it.node == name.lower()] for name in (self.node, node))
+        """Whether the node has the same share at this path as the old system had.
+
+        Few owners mark a bind mount of a share as `shared`.
+        """
+        for storage in self.storages.values():
+            if storage.is_shared and storage.path and PurePosixPath(path).is_relative_to(storage.path):
+                return (
+                    storage.is_on(self.node)
+                    and storage.is_on(node)
+                    and not self.is_served_by_dead(storage.storage)
+                )
+        mounts = [service for service in self.servers.services if service.has_path(path)]
+        old, new = ([mount for mount in mounts if mount.node == name.lower()] for name in (self.node, node))
         if old and not _are_same_mounts(old, new) and not self.is_served_by_dead(path, self.node):
             # The record can be a day old, and the plan of a rescue advises to mount the share.
             new = await self._mounted_shares(node, path)
@@ -272,35 +311,44 @@ class RecoveryReader(GuestQuery):
         return [share for share in shares if share.has_path(path)]
 
     async def is_remote(self, nodes: Sequence[str], path: str) -> bool:
-        found = await self.probe.ask(nodes, remains.read_directory, path)
-        return not isinstance(found, NoAnswer) and found.is_remote
+        """Whether the path is on a network share, according to one of these nodes.
+
+        False without an answer.
+        """
+        directory = await self.probe.ask(nodes, remains.read_directory, path)
+        return not isinstance(directory, NoAnswer) and directory.is_remote
 
     async def _why_not_there(self, node: str, path: str) -> str:
+        """Return why the path is not available on the node, or an empty string if it is."""
         absent = await self.probe.ask([node], remains.read_absent, (path,))
         if isinstance(absent, NoAnswer):
             return absent.reason
         return f"{path} is missing or not mounted on {node}" if absent else ""
 
-    async def _with_replica(self, guest: StoredGuest, found: GuestCondition) -> GuestCondition:
-        """A job shows its new direction only some time after its guest has moved, so all members count."""
+    async def _with_replica(self, guest: StoredGuest, condition: GuestCondition) -> GuestCondition:
+        """Return the guest's state with its most complete replica, and the nodes that could not be searched.
+
+        A job shows its new direction only some time after its guest has moved, so all nodes are searched.
+        """
         if self.view.jobs is None:
-            return evolve(found, unsearched=["other nodes"])
+            return evolve(condition, unsearched=["other nodes"])
         targets = self.view.replica_nodes(guest.vmid)
-        nodes = [one for one in self.view.online if targets and one != guest.node]
+        nodes = [node for node in self.view.online if targets and node != guest.node]
         answers = await each(lambda node: self.probe.ask([node], remains.read_replicas), nodes)
         replicas, unsearched = [], targets - {*nodes, guest.node, self.node}
         for node, datasets in zip(nodes, answers, strict=True):
             if isinstance(datasets, NoAnswer):
                 unsearched |= targets & {node}
                 continue
-            names = {one.key: self._dataset(node, one) for one in guest.disks if one.replicate}
+            names = {disk.key: self._dataset(node, disk) for disk in guest.disks if disk.replicate}
             held = {key: datasets[name] for key, name in names.items() if name in datasets}
             if guest.has_system_in(held):
                 replicas.append(Replica(node, min(held.values()), frozenset(held)))
-        best = max(replicas, key=lambda one: (len(one.holds), one.at), default=None)
-        return evolve(found, replica=best, unsearched=sorted(unsearched))
+        best = max(replicas, key=lambda replica: (len(replica.holds), replica.at), default=None)
+        return evolve(condition, replica=best, unsearched=sorted(unsearched))
 
     def _dataset(self, node: str, volume: Volume) -> str:
+        """Return the name of the volume's ZFS dataset. Empty if the node has no such ZFS storage."""
         storage = self.storages.get(volume.storage)
         if storage is None or storage.type != "zfspool" or not storage.is_on(node):
             return ""
@@ -308,16 +356,19 @@ class RecoveryReader(GuestQuery):
 
 
 def _unless_hidden(
-    found: VolumeCondition, guest: StoredGuest, storage: StorageDefinition | None
+    condition: VolumeCondition, guest: StoredGuest, storage: StorageDefinition | None
 ) -> VolumeCondition:
-    """A storage lists only the content that it allows. A container on ZFS runs without that."""
-    if found.place is not Place.ABSENT or storage is None:
-        return found
+    """Mark an absent volume as unknown or unreachable if its storage would not list it anyway.
+
+    A storage lists only the content types that it allows. A container on ZFS runs without that.
+    """
+    if condition.place is not Place.ABSENT or storage is None:
+        return condition
     if not storage.content or takes_disks_of(guest.kind, storage.content):
-        return found
+        return condition
     title = "Container" if guest.kind == "lxc" else "Disk image"
     note = f"{storage.storage} only lists it if you allow the content “{title}” there"
-    return evolve(found, place=Place.UNREACHABLE if storage.is_shared else Place.UNKNOWN, note=note)
+    return evolve(condition, place=Place.UNREACHABLE if storage.is_shared else Place.UNKNOWN, note=note)
 
 
 def _are_same_mounts(old: Sequence[Service], new: Sequence[Service]) -> bool:

@@ -10,10 +10,14 @@ OLD_SYSTEM = "old system"
 
 
 def is_dead(
-    name: str, member: Node | None, life: SignsOfLife, *, declared_off: bool, other_machine: bool
+    name: str, node: Node | None, life: SignsOfLife, *, declared_off: bool, other_machine: bool
 ) -> Check:
-    """The operation asks this again under the membership lock, and also `has_quorum`."""
-    if member is not None and member.online:
+    """Return the check whether a node's old system is off, from the cluster, its power state and the owner.
+
+    `declared_off` is the owner's confirmation. The operation repeats this check under the membership lock,
+    and also `has_quorum`.
+    """
+    if node is not None and node.online:
         advice = (
             f"For a new disk, press “Move to new hardware…” or run `provd host move {name.lower()}`. "
             f"Rebuild it instead to install it on the same disk. {forecast_hint(name)}"

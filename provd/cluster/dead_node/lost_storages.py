@@ -1,4 +1,4 @@
-"""Which storages have died with a guest. A question to one of them would hang."""
+"""Finds the storages that are down because the guest that serves them is. A query to one would hang."""
 
 from collections.abc import Collection, Iterable, Sequence
 
@@ -24,23 +24,27 @@ def known_servers(
     node: str,
     old: Settings | None,
 ) -> Servers:
-    """The record, with the present configurations. The saved settings stand in if it lacks the node."""
-    parsed = [one.parsed() for one in storages]
+    """Return the record of infrastructure guests, updated with the present guests and storages.
+
+    If the record has no service of `node`, they are taken from its configuration backup `old`.
+    """
+    parsed = [storage.parsed() for storage in storages]
     services = uses.of_storages(parsed)
-    if old is not None and not any(one.node == node.lower() for one in record.services):
+    if old is not None and not any(service.node == node.lower() for service in record.services):
         services += of_settings(node, old, parsed)
-    configs = {one.vmid: one.config for one in guests}
+    configs = {guest.vmid: guest.config for guest in guests}
     return record.seeing(uses.candidates(map(_unlisted, guests), configs, record), services)
 
 
 def _unlisted(guest: StoredGuest) -> Guest:
+    """Convert a stored guest to an entry of the cluster's guest list, with an unknown status."""
     return Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status="unknown")
 
 
 async def stopped_servers(
     probe: Probe, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
 ) -> frozenset[int]:
-    """Return the guests that are servers, and are known not to run.
+    """Return the IDs of the infrastructure guests that are known not to run.
 
     The cluster lists a start some seconds late, and can still have the status from an old system.
     """
@@ -52,32 +56,41 @@ async def stopped_servers(
             return False
         return await probe.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
 
-    every = {one.vmid: one for one in (*view.guests, *map(_unlisted, stored))}
-    asked = [one for one in every.values() if servers.of_guest(one.vmid)]
+    every = {guest.vmid: guest for guest in (*view.guests, *map(_unlisted, stored))}
+    asked = [guest for guest in every.values() if servers.of_guest(guest.vmid)]
     answers = zip(asked, await each(is_down, asked), strict=True)
-    return frozenset(one.vmid for one, answer in answers if answer)
+    return frozenset(guest.vmid for guest, answer in answers if answer)
 
 
 @frozen
 class Outage:
+    """The infrastructure guests that are down, and the storages and paths that depend on them."""
+
     servers: Servers
     down: Collection[int] = ()
-    """The servers that are known not to run."""
+    """The IDs of the infrastructure guests that are known not to run."""
     layout: ClusterLayout = Factory(ClusterLayout)
-    """It shows which shares a node only passes on."""
+    """The layout of the cluster, which shows the shares that a node only re-exports."""
 
     def why_dead(self, place: str, node: str) -> str:
-        """For a storage, a volume or a path. Empty: it may answer. A guess from a name is not enough."""
-        found = self.serving(place, node)
-        is_dead = found and all(one.vmid in self.down and one.proof is not Proof.NAME for one in found)
-        return f"its server, guest {found[0].label}, does not run" if is_dead else ""
+        """Return why a storage, volume or path is down with the guest that serves it. Empty if it may answer.
+
+        A server that was only guessed from its name is not enough.
+        """
+        servers = self.serving(place, node)
+        is_dead = servers and all(
+            server.vmid in self.down and server.proof is not Proof.NAME for server in servers
+        )
+        return f"its server, guest {servers[0].label}, does not run" if is_dead else ""
 
     def explain(self, guest: GuestCondition) -> GuestCondition:
-        """Add what it serves, and the servers for which it waits."""
-        disks = [one.name for one in guest.volumes if one.place is Place.UNREACHABLE]
+        """Add to the guest's state what it serves, and the stopped guests that its disks and backups need."""
+        disks = [volume.name for volume in guest.volumes if volume.place is Place.UNREACHABLE]
         known = self.servers.candidates.get(guest.vmid)
         # Two servers would wait for each other, if each storage could have a backup of each.
-        likely = [one for one in guest.unsearched if known is not None and one in known.backups_on]
+        likely = [
+            storage for storage in guest.unsearched if known is not None and storage in known.backups_on
+        ]
         return evolve(
             guest,
             serves=self.servers.of_guest(guest.vmid),
@@ -86,10 +99,11 @@ class Outage:
         )
 
     def _awaited(self, places: Iterable[str], node: str) -> tuple[Server, ...]:
-        found: list[Server] = []
+        """Return the stopped guests that the node needs to reach these storages, volumes or paths."""
+        servers: list[Server] = []
         for place in places:
-            found += [*self.servers.on_the_way_to(place.partition(":")[0]), *self.serving(place, node)]
-        return tuple(one for one in dict.fromkeys(found) if one.vmid in self.down)
+            servers += [*self.servers.on_the_way_to(place.partition(":")[0]), *self.serving(place, node)]
+        return tuple(server for server in dict.fromkeys(servers) if server.vmid in self.down)
 
     def serving(self, place: str, node: str) -> tuple[Server, ...]:
         """Return the guests that serve a storage, a volume or a path, also through another node."""

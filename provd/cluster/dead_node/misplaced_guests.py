@@ -1,4 +1,4 @@
-"""The way on for a guest that HA has moved to a node without its disks."""
+"""Advice for a guest that HA has moved to a node without its disks."""
 
 import shlex
 
@@ -10,16 +10,17 @@ from provd.proxmox.read.probe import ClusterView
 
 
 def with_advice_to_return(
-    found: GuestRecovery, stored: StoredGuest, home: str, view: ClusterView
+    recovery: GuestRecovery, stored: StoredGuest, home: str, view: ClusterView
 ) -> GuestRecovery:
-    if home not in view.online or not _needs_home(found, view):
-        return found
+    """Add the commands that move a guest's configuration back to `home`, where its disks have stayed."""
+    if home not in view.online or not _needs_home(recovery, view):
+        return recovery
     if view.jobs is None:
         unread = "provd could not read the replication jobs. Check again when `pvesr list` works."
-        return evolve(found, message=f"{found.message} {unread}")
+        return evolve(recovery, message=f"{recovery.message} {unread}")
     vmid, jobs = stored.vmid, view.jobs_of(stored.vmid)
     # A job turns around when its guest moves, and would overwrite what the other node has.
-    commands = [["pvesr", "disable", one.id] for one in jobs]
+    commands = [["pvesr", "disable", job.id] for job in jobs]
     if (service := view.service(vmid)) is not None:
         # HA only follows the file of a service that is stopped (pve-ha-manager, Manager.pm).
         commands.append(["ha-manager", "set", service.sid, "--state", "disabled"])
@@ -31,13 +32,16 @@ def with_advice_to_return(
         "That brings its configuration back, and changes no disk. It stays off until you start it."
     )
     later = " Enable its replication again when you have checked its data." if jobs else ""
-    return evolve(found, message=f"{found.message} {advice}{later}")
+    return evolve(recovery, message=f"{recovery.message} {advice}{later}")
 
 
-def _needs_home(found: GuestRecovery, view: ClusterView) -> bool:
-    """Its old node can also have a backup or a storage that the other one lacks."""
-    guest = found.guest
-    places = {one.place for one in guest.volumes if not (one.is_path and one.is_found)}
+def _needs_home(recovery: GuestRecovery, view: ClusterView) -> bool:
+    """Whether a stopped guest that has moved without its disks has to go back to its old node to recover.
+
+    Its old node can also have a backup or a storage that the other one lacks.
+    """
+    guest = recovery.guest
+    places = {volume.place for volume in guest.volumes if not (volume.is_path and volume.is_found)}
     if not (guest.has_moved and guest.is_node_online) or guest.runs or guest.is_unfinished or guest.is_whole:
         return False
     if Place.UNREACHABLE in places:
@@ -45,4 +49,4 @@ def _needs_home(found: GuestRecovery, view: ClusterView) -> bool:
     if Place.PRESENT in places:  # Replication can leave a disk out.
         is_replicated = guest.vmid in view.paused or any(job.is_active for job in view.jobs_of(guest.vmid))
         return Place.DATA_DISK in places and is_replicated
-    return Place.DATA_DISK in places or (bool(guest.ha_state) and not (found.backup or found.replica))
+    return Place.DATA_DISK in places or (bool(guest.ha_state) and not (recovery.backup or recovery.replica))

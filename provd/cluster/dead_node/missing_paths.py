@@ -11,7 +11,10 @@ from provd.proxmox.read.probe import NoAnswer, Probe
 
 
 async def missing_paths(probe: Probe, guest: StoredGuest) -> list[str]:
-    """Ask the guest's node. Without an answer the list is empty, because each start asks again."""
+    """Return a sentence with advice for each bridge, device or directory of the guest that its node lacks.
+
+    If the node does not answer, the list is empty, because each start checks again.
+    """
     if not (names := dict(guests.needed_paths(guest))):
         return []
     absent = await probe.ask([guest.node], guests.read_absent, tuple(names))
@@ -27,6 +30,7 @@ async def missing_paths(probe: Probe, guest: StoredGuest) -> list[str]:
 
 
 def _advice(guest: StoredGuest, path: str, *, may_be_unmounted: bool) -> str:
+    """Return what the owner can do about a bridge, device or directory that the guest's node lacks."""
     if path.startswith("/sys/class/net/"):
         return "Create it under System > Network in Proxmox VE, or give the guest another bridge."
     if path.startswith("/dev/"):
@@ -46,7 +50,7 @@ def _advice(guest: StoredGuest, path: str, *, may_be_unmounted: bool) -> str:
 
 
 def _is_mounted_directory(guest: StoredGuest, path: str) -> bool:
-    """Whether a container mounts it, and nothing says that it is a file."""
+    """Whether a container mounts the path with `lxc.mount.entry`, and nothing says that it is a file."""
     entries = tuple(
         (key, value)
         for key, value in guest.config.raw

@@ -1,4 +1,4 @@
-"""Asks whether the old system of an offline member is really off. Offline is not dead."""
+"""Probes whether the old system of an offline node is really off. Offline is not dead."""
 
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -20,31 +20,37 @@ from provd.store.cluster import node_machines
 from provd.system.ports import listening
 
 RECENT_SECONDS = 30.0
-"""A machine that has started since then runs no guest before the cluster lists it as online."""
+"""How long a probe is reused. A machine that has booted since runs no guest before it is listed as online."""
 
 
 @frozen(kw_only=True)
 class SignsOfLife:
+    """The result of probing whether a node's machine still runs."""
+
     answers: bool = False
-    """Its API has the member's certificate. Or API or SSH answer, and provd has installed nothing there."""
+    """Whether its API has the node's certificate, or API or SSH answer and provd has installed nothing there.
+    """
     power: PowerState = PowerState.UNKNOWN
     driver: str = ""
-    """The name of the power driver that says so."""
+    """The name of the power driver that reported `power`."""
 
 
 @frozen(eq=False)
 class OldMachines:
+    """Probes the machines of offline nodes through their API, SSH and power drivers."""
+
     members: NodeMachines
     power: PowerControl
     ports: Callable[[], tuple[int, ...]]
-    """Of the API and of SSH."""
+    """Returns the ports of the API and of SSH."""
     _seen: dict[HostId, tuple[float, SignsOfLife]] = Factory(dict)
     _looking: trio.Lock = Factory(trio.Lock)
 
     async def look(self, host: Host, new: ManualInstall | None = None) -> SignsOfLife:
-        """The questions run at once, because a dead machine lets each of them time out.
+        """Probe the host's API, ports and power state, and return the signs that it still runs.
 
-        `new` is its confirmed successor, which can have the old address.
+        The probes run concurrently, because a dead machine lets each of them time out. `new` is its confirmed
+        successor, which can have the old address.
         """
         answered = trio.Event()
 
@@ -53,7 +59,7 @@ class OldMachines:
                 answered.set()
 
         async def knock() -> None:
-            addresses = [one for one in self._addresses(host) if not await self._is_at(new, one)]
+            addresses = [address for address in self._addresses(host) if not await self._is_at(new, address)]
             if await listening(addresses, self.ports(), PROBE_SECONDS):
                 answered.set()
 
@@ -68,15 +74,19 @@ class OldMachines:
         return life
 
     async def api_answers(self, name: str, new: ManualInstall | None) -> bool:
-        """An earlier attempt can have given the node's address and certificate to `new`."""
+        """Whether the API of the node's old system answers.
+
+        An earlier attempt can have given the node's address and certificate to `new`, which does not count.
+        """
         if new is not None and new.is_resumed:
             own = name.lower(), new.address, new.fingerprint
             known = self.members.connection.remembered()
-            if any((one.name.lower(), one.address, one.fingerprint) == own for one in known):
+            if any((node.name.lower(), node.address, node.fingerprint) == own for node in known):
                 return False
         return await self.members.is_running(NodeMachine(name=name))
 
     async def _is_at(self, new: ManualInstall | None, address: str) -> bool:
+        """Whether the manually installed system `new` answers at this address with its own certificate."""
         if new is not None and new.address == address:
             with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
                 await check_certificate(address, self.members.connection.section.api_port, new.fingerprint)
@@ -84,23 +94,31 @@ class OldMachines:
         return False
 
     async def recent_check(self, host: Host) -> SignsOfLife:
-        """For a rescue, which has looked for its plan, and asks again before each guest."""
+        """Return the host's signs of life, and only probe again if the last probe is `RECENT_SECONDS` old.
+
+        It is for a rescue, which has probed for its plan, and checks again before each guest.
+        """
         async with self._looking:
             if (seen := self._seen.get(host.id)) and trio.current_time() < seen[0] + RECENT_SECONDS:
                 return seen[1]
             return await self.look(host)
 
     def _addresses(self, host: Host) -> list[str]:
-        """A node may have moved since its installation, and another machine may have its former address."""
+        """Return the addresses to probe: the host's own, or those that provd last used for its node.
+
+        A node may have moved since its installation, and another machine may have its former address.
+        """
         known = self.members.store.read(node_machines.current)
-        listed = [address for one in known if one.is_called(host.hostname) for address in one.addresses]
+        listed = [
+            address for machine in known if machine.is_called(host.hostname) for address in machine.addresses
+        ]
         # An offline node may be listed only with its corosync links, which provd need not reach.
         remembered = self.members.connection.remembered()
-        used = [one.address for one in remembered if one.name.lower() == host.hostname]
+        used = [node.address for node in remembered if node.name.lower() == host.hostname]
         return used if used and str(host.ip) not in listed else [str(host.ip)]
 
     async def power_of(self, host: Host) -> tuple[PowerState, str]:
-        """With the name of the driver that says so."""
+        """Return the host's power state and the first driver that reports it, or `UNKNOWN` and no name."""
         for driver in self.power.drivers(host):
             with trio.move_on_after(POWER_SECONDS), suppress(PowerFailed):
                 if (
@@ -111,13 +129,16 @@ class OldMachines:
         return PowerState.UNKNOWN, ""
 
     async def running(self, addresses: Mapping[str, str]) -> list[str]:
-        """The names of those at whose address the API or SSH answers, whoever it is."""
-        found = await listening(addresses.values(), self.ports(), PROBE_SECONDS)
-        return sorted(name for name, address in addresses.items() if address in found)
+        """Return the names at whose address the API or SSH port answers, whichever machine that is."""
+        answering = await listening(addresses.values(), self.ports(), PROBE_SECONDS)
+        return sorted(name for name, address in addresses.items() if address in answering)
 
 
 def votes_to_lower(cluster: Cluster, node: str) -> int:
-    """The expected votes with which the others have quorum again, if only this member is missing. Else 0."""
+    """Return the expected votes that give the other nodes quorum again, if only this node is missing.
+
+    It is 0 if the cluster has quorum or a QDevice, or if another node is offline too.
+    """
     rest = cluster.without_node(node)
     is_only_one = cluster.node(node) is not None and not rest.offline and not cluster.qdevice_votes
     return rest.votes_without() if is_only_one and not cluster.quorate else 0

@@ -1,4 +1,4 @@
-"""What all questions about the guests of one dead member have in common."""
+"""The state that all queries about the guests of one dead node share."""
 
 from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
@@ -16,11 +16,13 @@ from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 from provd.proxmox.read.probe import ClusterView, NoAnswer, Probe
 
 LISTED_TOGETHER = 100
-"""One command lists the backups of so many guests, because its output has a limit."""
+"""For how many guests one command lists the backups. Its output has a limit."""
 
 
 @frozen(kw_only=True, eq=False)
 class GuestQuery:
+    """The cluster, its storages and the cached answers for the queries about one dead node's guests."""
+
     probe: Probe
     view: ClusterView
     node: str
@@ -32,24 +34,29 @@ class GuestQuery:
     down: Collection[int]
     """The guests that are known not to run."""
     is_rescue: bool = False
-    """The guests may come up on any member that runs."""
+    """Whether the guests may come up on any node that runs."""
     opened: dict[backups.ListedBackup, backups.BackupContent] = Factory(dict)
 
     @cached_property
     def outage(self) -> Outage:
+        """The infrastructure guests that are down, with the storages that depend on them."""
         return Outage(self.servers, self.down, self.layout)
 
     @cached_property
     def layout(self) -> ClusterLayout:
-        members = self.view.cluster.nodes if self.view.cluster else ()
-        return self.dead.in_cluster(self.node, self.storages, self.servers, members)
+        """The storages, shares and addresses of the cluster, with the disks of the dead node."""
+        nodes = self.view.cluster.nodes if self.view.cluster else ()
+        return self.dead.in_cluster(self.node, self.storages, self.servers, nodes)
 
     def locate(self, volume: str, node: str) -> Location:
         """Return where a volume, a storage or a path of this node is, according to provd's records."""
         return locate(volume, node, self.layout)
 
     def saved_place(self, volume: str, home: str) -> Place:
-        """Return what the saved settings tell about a volume, storage or path. They know no other home."""
+        """Return on which disk of the dead node a volume, storage or path was, by its configuration backup.
+
+        It is `UNKNOWN` if `home` is another node.
+        """
         return self.dead.place_of(self.locate(volume, home), home) if home == self.node else Place.UNKNOWN
 
     def has_died(self, place: str, node: str) -> bool:
@@ -59,11 +66,12 @@ class GuestQuery:
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
     ) -> Sequence[backups.ListedBackup] | NoAnswer:
+        """List the guest's backups on a storage through one of these nodes. One query serves many guests."""
         start = self.vmids.index(guest.vmid) // LISTED_TOGETHER * LISTED_TOGETHER
         vmids = self.vmids[start : start + LISTED_TOGETHER]
         if isinstance(listed := await self.probe.ask(nodes, backups.read_backups, storage, vmids), NoAnswer):
             return listed
-        return [one for one in listed if one.vmid == guest.vmid and one.kind == guest.kind]
+        return [backup for backup in listed if backup.vmid == guest.vmid and backup.kind == guest.kind]
 
     def is_served_by_dead(self, place: str, *nodes: str) -> bool:
         """Whether the dead node serves a storage or path to one of these nodes, or without nodes to any."""

@@ -15,13 +15,16 @@ REMEMBERED_SECONDS = 900.0
 
 @define
 class Remembered:
-    """What takes long to ask again. Before each move, the operation lists the backup, and looks for life."""
+    """The cached answers about one dead host that take long to query again.
+
+    Before each move, the operation still lists the backup, and probes for signs of life.
+    """
 
     until: float
     opened: dict[ListedBackup, BackupContent] = Factory(dict)
     life: SignsOfLife | None = None
     storages: Mapping[str, StorageDefinition] = Factory(dict)
-    """Each plan reads them again, so only its operation uses these."""
+    """The storage definitions. Each plan reads them again, so only its operation uses these."""
 
 
 @frozen(eq=False)
@@ -29,7 +32,7 @@ class RescueCache:
     _by_host: dict[str, Remembered] = field(init=False, factory=dict)
 
     def of(self, host: Host) -> Remembered:
-        """Return what is known about a dead host. After `REMEMBERED_SECONDS`, that is nothing again."""
+        """Return the cached answers about a dead host. After `REMEMBERED_SECONDS`, they start empty again."""
         memory = self._by_host.get(host.hostname)
         if memory is None or memory.until < trio.current_time():
             memory = self._by_host[host.hostname] = Remembered(trio.current_time() + REMEMBERED_SECONDS)

@@ -14,52 +14,63 @@ from provd.store.database import Db
 from provd.store.host_os import config_backup
 
 
-async def dead_node(old_system: SystemReader, host: Host, member: Node | None) -> DeadNode:
-    """What its newest readable snapshot tells about an offline member."""
+async def dead_node(old_system: SystemReader, host: Host, node: Node | None) -> DeadNode:
+    """Return what the best readable configuration backup of an offline node tells about it."""
     _, old, _ = await open_settings(old_system, host, None)
-    return DeadNode(old, None, _addresses(host, member, old))
+    return DeadNode(old, None, _addresses(host, node, old))
 
 
 async def open_settings(
     old_system: SystemReader, host: Host, wanted: int | None
 ) -> tuple[ConfigBackup | None, Settings | None, str]:
-    """Those that a replacement restores. Raises `Invalid` if the host lacks the `wanted` ones."""
-    return await _open(old_system, old_system.store.read(lambda db: _snapshots(db, host, wanted)))
+    """Open the configuration backup that a replacement restores: the `wanted` one, or the best readable one.
+
+    Returns the backup, its contents, and why the first choice is unreadable. Raises `Invalid` if the host
+    lacks the `wanted` one.
+    """
+    return await _open(old_system, old_system.store.read(lambda db: _config_backups(db, host, wanted)))
 
 
-def _addresses(host: Host, member: Node | None, old: Settings | None) -> frozenset[str]:
+def _addresses(host: Host, node: Node | None, old: Settings | None) -> frozenset[str]:
+    """Return a node's addresses: the host's, its corosync links, and those of its saved interfaces."""
     interfaces = old.read("etc/network/interfaces") if old is not None else ""
     configured = re.findall(r"(?m)^\s*address\s+([^\s/]+)", interfaces)
-    links = member.links.values() if member is not None else ()
-    return frozenset(str(one).lower() for one in (host.ip, *links, *configured) if one)
+    links = node.links.values() if node is not None else ()
+    return frozenset(str(address).lower() for address in (host.ip, *links, *configured) if address)
 
 
 async def _open(
     old_system: SystemReader, choices: Sequence[ConfigBackup]
 ) -> tuple[ConfigBackup | None, Settings | None, str]:
-    """The first one that can be read, and why the very first cannot."""
+    """Return the first readable configuration backup, its contents, and why the very first is unreadable.
+
+    If none is readable, it returns the first one without contents.
+    """
     unread = ""
-    for snapshot in choices:
+    for backup in choices:
         try:
-            return snapshot, await old_system.open(snapshot), unread
+            return backup, await old_system.open(backup), unread
         except StoreUnavailable:
             raise
         except (StoreError, ProfileFailed) as exc:
-            unread = unread or f"in the saved settings {snapshot.id}, {exc}"
+            unread = unread or f"in the saved settings {backup.id}, {exc}"
     return next(iter(choices), None), None, unread
 
 
-def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
-    """The best comes first. An attempt that is not complete keeps its snapshot."""
+def _config_backups(db: Db, host: Host, wanted: int | None) -> Sequence[ConfigBackup]:
+    """Return the host's configuration backups, best first, or only the `wanted` one. Raises `Invalid`.
+
+    A pinned one is best, because an attempt that is not complete keeps its backup.
+    """
     kept = config_backup.history(db, host.id)
     if wanted is None:
         return sorted(
             kept,
-            key=lambda one: (one.pinned, not one.facts.half_restored, one.is_regular, one.id),
+            key=lambda backup: (backup.pinned, not backup.facts.half_restored, backup.is_regular, backup.id),
             reverse=True,
         )
-    for one in kept:
-        if one.id == wanted:
-            return [one]
-    known = ", ".join(str(one.id) for one in kept) or "none"
+    for backup in kept:
+        if backup.id == wanted:
+            return [backup]
+    known = ", ".join(str(backup.id) for backup in kept) or "none"
     raise Invalid(f"{host.hostname} has no saved settings {wanted}. It has: {known}", "snapshot")

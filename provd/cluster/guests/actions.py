@@ -1,6 +1,6 @@
-"""Moves one guest of a dead member to another member, restores it, and starts it.
+"""Moves one guest of a dead node to another node, restores it, and starts it.
 
-Each action looks at the cluster before it acts and afterwards, and can be repeated.
+Each action checks the cluster before it acts and afterwards, and can be repeated.
 """
 
 from collections.abc import Collection, Mapping
@@ -45,7 +45,7 @@ from provd.store.recovery import failback
 
 @frozen
 class GuestActions:
-    """Its methods raise `ClusterFailed` and `SshFailed`."""
+    """Carries out the order for one guest. Its methods raise `ClusterFailed` and `SshFailed`."""
 
     context: Context
     looks: GuestObserver
@@ -53,47 +53,54 @@ class GuestActions:
     declared_off: bool
 
     async def bring(self) -> GuestObservation:
-        """Afterwards the guest is on a member that has all its disks, and no job points at a dead node."""
+        """Move or restore the guest as ordered, without starting it, and return its new state.
+
+        Afterwards the guest is on a node that has all its disks, and no replication job points at a dead
+        node.
+        """
         await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
-        look = await self._bring()
-        if jobs := look.view.jobs_of(self.order.vmid):
+        observed = await self._bring()
+        if jobs := observed.view.jobs_of(self.order.vmid):
             with suppress(ClusterFailed):  # The background job repeats it. The guest must not stay down.
-                await self.context.services[ReplicationGuard].check_jobs(evolve(look.view, jobs=jobs))
-        return look
+                await self.context.services[ReplicationGuard].check_jobs(evolve(observed.view, jobs=jobs))
+        return observed
 
     async def _bring(self) -> GuestObservation:
-        order, look = self.order, await self._look()
-        if order.action is GuestAction.RESTORE and look.found.guest.is_node_online:
-            notes = await settle(partial(run_on_node, self.context, look.stored.node), order.vmid)
+        """Give the guest all its disks by a rescue, a restore or its replica, unless it has them already."""
+        order, observed = self.order, await self._observe()
+        if order.action is GuestAction.RESTORE and observed.found.guest.is_node_online:
+            notes = await settle(partial(run_on_node, self.context, observed.stored.node), order.vmid)
             await unfinished.report_notes(self.context, order.vmid, notes)
-            look = await self._look() if look.found.guest.is_unfinished else look
+            observed = await self._observe() if observed.found.guest.is_unfinished else observed
         if order.target:
-            return await self._rescue(look)
-        if look.found.guest.is_whole:
-            return look
-        if order.action is GuestAction.START or await self.looks.is_running(look):
-            raise ClusterFailed(f"provd has not found all its disks. {look.found.message}")
-        return await (self._restore_here if order.action is GuestAction.RESTORE else self._use_replica)(look)
+            return await self._rescue(observed)
+        if observed.found.guest.is_whole:
+            return observed
+        if order.action is GuestAction.START or await self.looks.is_running(observed):
+            raise ClusterFailed(f"provd has not found all its disks. {observed.found.message}")
+        return await (self._restore_here if order.action is GuestAction.RESTORE else self._use_replica)(
+            observed
+        )
 
-    async def start(self, look: GuestObservation) -> str:
-        """Returns where it runs."""
-        context, guest, node = self.context, look.found.guest, look.stored.node
+    async def start(self, observed: GuestObservation) -> str:
+        """Start the guest, through HA if that manages it, take it off the task list, and return its node."""
+        context, guest, node = self.context, observed.found.guest, observed.stored.node
         if not guest.is_node_online:
             raise ClusterFailed(f"{node} is offline")
         await self.show(GuestStage.STARTING, node)
-        if not await self.looks.is_running(look):
+        if not await self.looks.is_running(observed):
             if not self.order.target:  # A rescue has the consent before it changes anything.
                 tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id, guest.vmid))
-                self._require_consent([key for one in tasks for key in one.came_without])
-            await self._require_needs(look.stored, node)
-            await self._require_home_off(look)
-            if (service := self._service(look)) is not None:
+                self._require_consent([key for task in tasks for key in task.came_without])
+            await self._require_needs(observed.stored, node)
+            await self._require_home_off(observed)
+            if (service := self._service(observed)) is not None:
                 node = await ha.start(self.looks, service, node)
             else:
                 command = guests.guest_command(guest.kind, "start", guest.vmid)
                 done = await self.looks.on(node)(command)
                 # A start from before a restart of provd can have come first.
-                if not await self.looks.is_running(look):
+                if not await self.looks.is_running(observed):
                     refusal = one_line(done.stderr.strip()) if done.exit_status != 0 else ""
                     raise ClusterFailed(refusal or "it does not run after its start. See its task log")
         await self.take_off_the_list()
@@ -101,42 +108,50 @@ class GuestActions:
         return node
 
     async def take_off_the_list(self) -> None:
+        """Remove the guest from the host's list of guests that need action."""
         host_id, vmid = self.context.host_id, self.order.vmid
         await self.context.fleet.change(lambda change: guest_orders.remove(change.db, host_id, vmid))
 
     async def show(self, stage: GuestStage, node: str = "", detail: str = "") -> None:
+        """Save the guest's current stage, which the operation shows as its progress."""
         progress = GuestProgress(self.order.vmid, stage, node or self.order.target, detail)
         await self.context.fleet.change(
-            lambda it: guest_progress.put(it.db, self.context.operation.id, progress)
+            lambda change: guest_progress.put(change.db, self.context.operation.id, progress)
         )
 
-    def _service(self, look: GuestObservation) -> HaService | None:
-        """None also if provd has taken it from HA, and gives it back later."""
-        context, service = self.context, look.view.service(self.order.vmid)
+    def _service(self, observed: GuestObservation) -> HaService | None:
+        """Return the guest's HA service.
+
+        None if it has none, or if provd has taken it from HA for the time being.
+        """
+        context, service = self.context, observed.view.service(self.order.vmid)
         taken = context.store.read(
             lambda db: unfinished_steps.unfinished_guests(db, context.host_id, unfinished_steps.RETURN_TO_HA)
         )
         return None if service and service.state == "ignored" and service.sid in taken else service
 
-    async def _look(self) -> GuestObservation:
-        look = await self.looks.at(self.order)
-        await self._notice_return(look)
-        return look
+    async def _observe(self) -> GuestObservation:
+        """Read the guest's current state, and record a sign of life if its dead node is online again."""
+        observed = await self.looks.at(self.order)
+        await self._notice_return(observed)
+        return observed
 
     @property
     def _leaves_dead_node(self) -> bool:
+        """Whether the order takes the guest from a dead node, by a rescue or by using its replica."""
         was_offline = self.context.node not in self.looks.first.view.online
         return bool(self.order.target) or (self.order.action is GuestAction.REPLICA and was_offline)
 
-    async def _notice_return(self, look: GuestObservation) -> None:
-        if self._leaves_dead_node and self.context.node in look.view.online:
+    async def _notice_return(self, observed: GuestObservation) -> None:
+        """Record a sign of life if the dead node that the guest leaves is online again."""
+        if self._leaves_dead_node and self.context.node in observed.view.online:
             await confirmation.record_sign_of_life(self.context)
 
-    async def _require_home_off(self, look: GuestObservation) -> None:
+    async def _require_home_off(self, observed: GuestObservation) -> None:
         """Refuse to start a moved guest whose node has run again: it may have newer data, or run it."""
-        await self._notice_return(look)
+        await self._notice_return(observed)
         if self._leaves_dead_node and (reason := await confirmation.why_ended(self.context)):
-            home, node = self.context.host.hostname, look.stored.node
+            home, node = self.context.host.hostname, observed.stored.node
             old_disks = (
                 f"To use its newer disks on {home}, run `provd host return {home}`, and then see "
                 f"`provd host volumes {home}`. "
@@ -148,26 +163,32 @@ class GuestActions:
                 f"`provd host guests {home} --start {self.order.vmid}`"
             )
 
-    async def _rescue(self, look: GuestObservation) -> GuestObservation:
-        """HA, the old node or an earlier attempt may have done some of it since the plan."""
-        order, guest = self.order, look.found.guest
-        if await self.looks.is_running(look) or self._has_arrived(look):
-            return look
+    async def _rescue(self, observed: GuestObservation) -> GuestObservation:
+        """Bring the guest to the order's target with its own disks, from a backup or from its replica.
+
+        HA, the old node or an earlier attempt may have done some of it since the plan.
+        """
+        order, guest = self.order, observed.found.guest
+        if await self.looks.is_running(observed) or self._has_arrived(observed):
+            return observed
         if guest.is_node_online and not guest.has_moved:
             raise ClusterFailed(f"{guest.node} is online again, so it stays there")
-        if guest.is_node_online and await ha.disable(self.context, look.view.service(order.vmid)):
-            look = await self._look()  # HA tries a guest that does not start on one member after another.
-        if self._has_own_disks(look):
-            await self._move(look, order.target, order.without)
+        if guest.is_node_online and await ha.disable(self.context, observed.view.service(order.vmid)):
+            observed = (
+                await self._observe()
+            )  # HA tries a guest that does not start on one member after another.
+        if self._has_own_disks(observed):
+            await self._move(observed, order.target, order.without)
             return await self._require_arrival(order.target, "its own disks")
         if order.action is GuestAction.START:
-            raise ClusterFailed(f"provd has not found all its disks. {look.found.message}")
+            raise ClusterFailed(f"provd has not found all its disks. {observed.found.message}")
         return await (self._restore_on_target if order.action is GuestAction.RESTORE else self._use_replica)(
-            look
+            observed
         )
 
-    def _has_arrived(self, look: GuestObservation) -> bool:
-        guest, config = look.found.guest, look.stored.config
+    def _has_arrived(self, observed: GuestObservation) -> bool:
+        """Whether the guest has already moved with all its disks to an acceptable online node, as ordered."""
+        guest, config = observed.found.guest, observed.stored.config
         if not (guest.is_whole and guest.has_moved and guest.is_node_online):
             return False
         is_chosen = (
@@ -177,74 +198,85 @@ class GuestActions:
         )
         return is_chosen and config.without(self.order.without) == config
 
-    def _has_own_disks(self, look: GuestObservation) -> bool:
-        """On the target. A name on a local storage means another volume on each node."""
-        guest = look.found.guest
+    def _has_own_disks(self, observed: GuestObservation) -> bool:
+        """Whether the target can use all disks that the guest keeps, so that no backup or replica is needed.
+
+        A name on a local storage means another volume on each node.
+        """
+        guest = observed.found.guest
         return not guest.is_unfinished and all(
-            one.is_found if guest.node == self.order.target else one.place is Place.SHARED
-            for one in guest.volumes
-            if not one.is_path and one.key not in self.order.without
+            volume.is_found if guest.node == self.order.target else volume.place is Place.SHARED
+            for volume in guest.volumes
+            if not volume.is_path and volume.key not in self.order.without
         )
 
-    async def _use_replica(self, look: GuestObservation) -> GuestObservation:
-        order, guest, replica = self.order, look.found.guest, look.found.replica
+    async def _use_replica(self, observed: GuestObservation) -> GuestObservation:
+        """Move the guest's configuration to the node with its replica, and warn of disks that it lacks."""
+        order, guest, replica = self.order, observed.found.guest, observed.found.replica
         if replica is None or order.target not in ("", replica.node):
-            raise ClusterFailed(f"provd does not start it from a replica. {look.found.message}")
-        lacks = self._accepted(look, guest.replica_lacks)
-        await self._move(look, replica.node, order.without if order.target else lacks, replica)
+            raise ClusterFailed(f"provd does not start it from a replica. {observed.found.message}")
+        lacks = self._accepted(observed, guest.replica_lacks)
+        await self._move(observed, replica.node, order.without if order.target else lacks, replica)
         after = await self._require_arrival(replica.node, f"its replica of {replica.at:%F %R} UTC")
-        await self._name_losses(lacks, after, "replica")
+        await self._report_losses(lacks, after, "replica")
         return after
 
-    async def _restore_here(self, look: GuestObservation) -> GuestObservation:
-        guest, backup = look.found.guest, look.found.backup
+    async def _restore_here(self, observed: GuestObservation) -> GuestObservation:
+        """Restore the guest's lost volumes from its backup on its present node, and return its new state."""
+        guest, backup = observed.found.guest, observed.found.backup
         if backup is None or not guest.is_node_online:
             scope = f" provd has only looked for the backup {one_line(self.order.backup)}."
             raise ClusterFailed(
-                f"provd does not restore it. {look.found.message}{scope if self.order.backup else ''}"
+                f"provd does not restore it. {observed.found.message}{scope if self.order.backup else ''}"
             )
         require_planned_age(self.context, guest.vmid, backup)
         parts = split_volumes(guest)
-        await ha.disable(self.context, self._service(look))
-        await self._pause_replication(look)
+        await ha.disable(self.context, self._service(observed))
+        await self._pause_replication(observed)
         await self._set_came_without(parts.lacking)
-        await self._restore(look.stored, backup, self._storages(look, parts.restored), parts.lacking)
-        after = await self._look()
-        found = after.found.guest
-        if found.is_unfinished or any(not one.is_path and not one.is_found for one in found.volumes):
+        await self._restore(observed.stored, backup, self._storages(observed, parts.restored), parts.lacking)
+        after = await self._observe()
+        restored = after.found.guest
+        if restored.is_unfinished or any(
+            not volume.is_path and not volume.is_found for volume in restored.volumes
+        ):
             raise ClusterFailed(f"its disks are still missing after the restore. {after.found.message}")
-        await self._name_losses(parts.lacking, after, "backup", *in_older_backups(guest.older))
+        await self._report_losses(parts.lacking, after, "backup", *in_older_backups(guest.older))
         return after
 
-    async def _restore_on_target(self, look: GuestObservation) -> GuestObservation:
-        context, order, guest = self.context, self.order, look.found.guest
+    async def _restore_on_target(self, observed: GuestObservation) -> GuestObservation:
+        """Move the guest's configuration to the order's target, and restore its lost volumes there.
+
+        If the restore fails, the configuration goes back to the dead node.
+        """
+        context, order, guest = self.context, self.order, observed.found.guest
         parts = split_volumes(guest, elsewhere=True)
         if (replica := better_replica(guest, order.without)) is not None:
             raise ClusterFailed(
                 f"provd has found no usable backup that is newer than its replica on {replica.node}. "
-                f"{look.found.message} "
+                f"{observed.found.message} "
                 f"The plan of `provd host rescue {context.host.hostname}` now offers the best copy"
             )
         if guest.backup is None or set(parts.doubtful) - set(order.without):
-            raise ClusterFailed(f"provd does not restore it. {look.found.message}")
-        local = (one for one in guest.volumes if one.place is Place.PRESENT and not one.is_path)
-        if guest.node != order.target and any(one.key not in order.without for one in local):
+            raise ClusterFailed(f"provd does not restore it. {observed.found.message}")
+        local = (volume for volume in guest.volumes if volume.place is Place.PRESENT and not volume.is_path)
+        if guest.node != order.target and any(volume.key not in order.without for volume in local):
             raise ClusterFailed(f"it is on {guest.node} now, which has some of its disks")
-        lacks = self._accepted(look, parts.lacking)
+        lacks = self._accepted(observed, parts.lacking)
         # The plan may have had to assume that a backup which it could not open lacks them.
         restored = [key for key in parts.restored if key in order.storages or key not in order.without]
         dropped, storages = (
             [key for key in order.without if key not in restored],
-            self._storages(look, restored),
+            self._storages(observed, restored),
         )
         if not restored:
             raise ClusterFailed(f"{guest.backup.volume} has none of the disks that it needs")
-        move = UnfinishedMove(evolve(look.stored, node=context.node), order.target)
+        move = UnfinishedMove(evolve(observed.stored, node=context.node), order.target)
         failure = None
         try:
-            await self._move(look, order.target, dropped, guest.backup, restored)
+            await self._move(observed, order.target, dropped, guest.backup, restored)
             moved = await guests.read_guests(self.looks.on(order.target), "", [order.vmid])
-            if [one.node for one in moved] != [order.target]:
+            if [config.node for config in moved] != [order.target]:
                 raise ClusterFailed(f"its configuration has not arrived on {order.target}")
             await self._restore(moved[0], guest.backup, storages)
         except (ClusterFailed, SshFailed) as exc:
@@ -255,20 +287,24 @@ class GuestActions:
             raise failure
         await unfinished.settle(context, move)
         after = await self._require_arrival(order.target, f"its backup of {guest.backup.at:%F %R} UTC")
-        await self._name_losses(lacks, after, "backup", *in_older_backups(guest.older))
+        await self._report_losses(lacks, after, "backup", *in_older_backups(guest.older))
         return after
 
-    def _storages(self, look: GuestObservation, keys: Collection[str]) -> dict[str, str]:
+    def _storages(self, observed: GuestObservation, keys: Collection[str]) -> dict[str, str]:
+        """Map each disk key to the storage to restore it to: the ordered one, or its present one."""
         return {
-            one.key: self.order.storages.get(one.key, one.storage)
-            for one in look.stored.disks
-            if one.key in keys
+            disk.key: self.order.storages.get(disk.key, disk.storage)
+            for disk in observed.stored.disks
+            if disk.key in keys
         }
 
     async def _restore(
         self, guest: StoredGuest, backup: Backup, storages: Mapping[str, str], dropped: Collection[str] = ()
     ) -> None:
-        """It takes as long as the backup needs."""
+        """Restore volumes on the guest's node, and report the progress.
+
+        It takes as long as the backup needs.
+        """
         context = self.context
         await self.show(GuestStage.RESTORING, guest.node)
         await context.report(Event.GUEST_RESTORED, f"restoring guest {guest.vmid} from {backup.volume}")
@@ -286,24 +322,30 @@ class GuestActions:
 
     async def _move(
         self,
-        look: GuestObservation,
+        observed: GuestObservation,
         target: str,
         dropped: Collection[str],
         copy: Backup | Replica | None = None,
         restored: Collection[str] = (),
     ) -> None:
-        """Its configuration, without the lines of `dropped`. Without a `copy`, it keeps its own disks."""
-        context, stored, guest = self.context, look.stored, look.found.guest
+        """Move the guest's configuration to `target` without the lines of `dropped`, and record its old node.
+
+        It first disables the guest in HA and, where needed, pauses its replication. `copy` is the backup or
+        replica that provides its data. Without one, it keeps its own disks.
+        """
+        context, stored, guest = self.context, observed.stored, observed.found.guest
         await self.show(GuestStage.MOVING, target)
-        await self._require_free(look)
+        await self._require_movable(observed)
         if closed := context.store.read(lambda db: why_takes_no_guest(db, target, context.operation)):
             raise ClusterFailed(closed)
         await self._require_needs(stored, target, [*dropped, *restored])
-        await ha.disable(context, look.view.service(guest.vmid))
+        await ha.disable(context, observed.view.service(guest.vmid))
         # A system disk survives if only the power supply has died.
         is_replica = isinstance(copy, Replica)
-        if not is_replica or any(one.place not in (Place.ABSENT, Place.SHARED) for one in guest.volumes):
-            await self._pause_replication(look)
+        if not is_replica or any(
+            volume.place not in (Place.ABSENT, Place.SHARED) for volume in guest.volumes
+        ):
+            await self._pause_replication(observed)
         leaves = [
             *dropped,
             *(() if is_replica or stored.node == target else self._unused_local_disks(stored)),
@@ -316,17 +358,17 @@ class GuestActions:
 
         if restored:
             await unfinished.announce(context)
-        await self._require_free(look)
+        await self._require_movable(observed)
         before = context.store.read(lambda db: failback.of(db, context.host_id)).get(guest.vmid)
         await context.fleet.change(remember)
-        await self._set_came_without([one.key for one in stored.disks if one.key in dropped])
+        await self._set_came_without([disk.key for disk in stored.disks if disk.key in dropped])
         home = context.node if restored else ""
         command = move_config.take_over_command(stored, leaves, is_dead=not guest.is_node_online, home=home)
         if (done := await self.looks.on(target)(command)).exit_status != 0:
             await self._set_came_without(())
             if await self._has_stayed(stored, leaves):
                 await context.fleet.change(
-                    lambda it: restore_record(it.db, context.host_id, guest.vmid, before)
+                    lambda change: restore_record(change.db, context.host_id, guest.vmid, before)
                 )
             raise ClusterFailed(f"its configuration was not moved: {done.last_lines}")
         if dropped:
@@ -334,27 +376,37 @@ class GuestActions:
             await context.report(Event.GUEST_MOVES, message, Level.WARNING)
 
     async def _has_stayed(self, guest: StoredGuest, keys: Collection[str]) -> bool:
-        """A move that has failed halfway has taken these lines out, so its record is still needed."""
-        lines = {one for one in (*guest.config.settings.items(), *guest.config.raw) if one[0] in keys}
+        """Whether the guest is still on its node with the lines of these keys. False if that cannot be read.
+
+        A move that has failed halfway has taken these lines out, so its record is still needed.
+        """
+        lines = {line for line in (*guest.config.settings.items(), *guest.config.raw) if line[0] in keys}
         with suppress(ClusterFailed, SshFailed):
             return any(
-                one.node == guest.node and lines <= {*one.config.settings.items(), *one.config.raw}
-                for one in await guests.read_guests(self.context.services.admin.run, "", [guest.vmid])
+                current.node == guest.node
+                and lines <= {*current.config.settings.items(), *current.config.raw}
+                for current in await guests.read_guests(self.context.services.admin.run, "", [guest.vmid])
             )
         return False
 
     def _unused_local_disks(self, guest: StoredGuest) -> list[str]:
-        """Their names can mean other volumes on the target, and no migration works without them."""
-        shared = {one.storage for one in self.looks.first.storages.values() if one.is_shared}
+        """Return the keys of the guest's `unused` disks that are not on a shared storage.
+
+        Their names can mean other volumes on the target, and no migration works without them.
+        """
+        shared = {storage.storage for storage in self.looks.first.storages.values() if storage.is_shared}
         return [
-            one.key
-            for one in guest.config.volumes()
-            if one.key.startswith("unused") and one.storage not in shared
+            volume.key
+            for volume in guest.config.volumes()
+            if volume.key.startswith("unused") and volume.storage not in shared
         ]
 
-    async def _require_free(self, look: GuestObservation) -> None:
-        """Neither its old system nor HA may run the guest at the same time."""
-        guest, context, machines = look.found.guest, self.context, self.context.services[OldMachines]
+    async def _require_movable(self, observed: GuestObservation) -> None:
+        """Raise `ClusterFailed` unless the guest's configuration can safely move to another node.
+
+        The cluster needs quorum, and neither the guest's old system nor HA may run it at the same time.
+        """
+        guest, context, machines = observed.found.guest, self.context, self.context.services[OldMachines]
         life = None
         if not guest.is_node_online:
             life = await (machines.recent_check if self.order.target else machines.look)(context.host)
@@ -362,41 +414,50 @@ class GuestActions:
         if not cluster.quorate:
             raise ClusterFailed("the cluster has no quorum, so its configuration cannot move")
         if life is None:
-            if await self.looks.is_running(look):
+            if await self.looks.is_running(observed):
                 raise ClusterFailed(f"it runs on {guest.node}")
             return
         if guest.has_moved:
             raise ClusterFailed(
                 f"it is on {guest.node}, which is offline too. Rescue the guests of that node"
             )
-        member = cluster.node(guest.node)
-        if life.answers or (member is not None and member.online):
+        node = cluster.node(guest.node)
+        if life.answers or (node is not None and node.online):
             await confirmation.record_sign_of_life(context)
         elif reason := await confirmation.why_ended(context):
             raise ClusterFailed(f"{reason} Switch it off, and confirm that again")
-        dead = is_dead(guest.node, member, life, declared_off=self.declared_off, other_machine=False)
+        dead = is_dead(guest.node, node, life, declared_off=self.declared_off, other_machine=False)
         if dead.blocks:
             raise ClusterFailed(f"{dead.message} {dead.advice}")
-        if (service := look.view.service(guest.vmid)) is not None and service.state == ha.FROZEN:
+        if (service := observed.view.service(guest.vmid)) is not None and service.state == ha.FROZEN:
             command = f"ha-manager set {service.sid} --state ignored"
             raise ClusterFailed(f"HA keeps it for {guest.node}. Run `{command}`, and try again")
         if guest.is_managed_by_ha:
             raise ClusterFailed(f"HA is about to recover it (state: {guest.ha_state}). Wait three minutes")
 
     async def _require_needs(self, guest: StoredGuest, node: str, without: Collection[str] = ()) -> None:
-        """A container would start on a share that is not mounted."""
+        """Raise `ClusterFailed` if the node lacks a bridge, device, directory or volume that the guest needs.
+
+        The keys in `without` do not count. A container would start even on a share that is not mounted.
+        """
         run, guest = self.looks.on(node), evolve(guest, config=guest.config.without(without))
         paths = dict(guests.needed_paths(guest))
         lacking = (
-            [paths[one] for one in await guests.read_absent(run, paths) if one in paths] if paths else []
+            [paths[path] for path in await guests.read_absent(run, paths) if path in paths] if paths else []
         )
-        for storage in {one.storage for one in guest.disks if node != guest.node} - {""}:
+        for storage in {disk.storage for disk in guest.disks if node != guest.node} - {""}:
             listed = await guests.read_volumes(run, storage)
-            lacking += [one.name for one in guest.disks if one.storage == storage and one.name not in listed]
+            lacking += [
+                disk.name for disk in guest.disks if disk.storage == storage and disk.name not in listed
+            ]
         if lacking:
             raise ClusterFailed(f"{node} lacks {one_line(' and '.join(lacking))}")
 
     async def _require_arrival(self, target: str, data: str) -> GuestObservation:
+        """Verify and report that the guest is on `target` with all its disks, and return its state.
+
+        `data` says in the report where its data comes from.
+        """
         after = await self.looks.at(self.order, has_arrived=True)
         if after.stored.node != target or not after.found.guest.is_whole:
             raise ClusterFailed(f"it is not complete on {target}. {after.found.message}")
@@ -405,36 +466,49 @@ class GuestActions:
         )
         return after
 
-    def _accepted(self, look: GuestObservation, lacks: Collection[str]) -> list[str]:
-        """The plan of a rescue has judged which bind mounts and devices its target has too."""
-        paths = {one.key for one in look.stored.disks if self.order.target and not one.storage}
+    def _accepted(self, observed: GuestObservation, lacks: Collection[str]) -> list[str]:
+        """Return the keys in `lacks` whose data is lost, and raise unless the owner has accepted that.
+
+        The plan of a rescue has already decided which bind mounts and devices its target has too.
+        """
+        paths = {disk.key for disk in observed.stored.disks if self.order.target and not disk.storage}
         lost = [key for key in lacks if key in self.order.without or key not in paths]
         self._require_consent(lost)
         return lost
 
     def _require_consent(self, lacks: Collection[str]) -> None:
+        """Raise `ClusterFailed` unless the owner has accepted that the guest starts without these disks."""
         if keys := ", ".join(key for key in lacks if key not in self.order.without):
             refusal = f"provd does not start it without the data of {keys} unless you accept that"
             again = f". The plan of `provd host rescue {self.context.host.hostname}` now offers that"
             start = f"provd host guests {self.context.host.hostname} --start {self.order.vmid}"
             raise ClusterFailed(refusal + (again if self.order.target else f": `{start} --accept-missing`"))
 
-    async def _pause_replication(self, look: GuestObservation) -> None:
-        """Remove the guest's jobs before it moves, because nothing may depend on a step after that."""
+    async def _pause_replication(self, observed: GuestObservation) -> None:
+        """Pause and remove the guest's replication jobs.
+
+        It happens before the guest moves, because nothing may depend on a step after that.
+        """
         guard, vmid = self.context.services[ReplicationGuard], self.order.vmid
-        if jobs := [job.id for job in look.view.jobs_of(vmid)]:
-            await guard.pause(self.context.host, look.stored, jobs)
+        if jobs := [job.id for job in observed.view.jobs_of(vmid)]:
+            await guard.pause(self.context.host, observed.stored, jobs)
             await guard.remove_jobs(vmid, is_leaving=True)
 
     async def _set_came_without(self, keys: Collection[str]) -> None:
-        """Before the change, because afterwards the configuration no longer tells."""
-        host_id, vmid = self.context.host_id, self.order.vmid
-        await self.context.fleet.change(lambda it: guest_orders.set_came_without(it.db, host_id, vmid, keys))
+        """Record the keys of the disks that the guest loses in its move or restore.
 
-    async def _name_losses(
+        Call it before the change, because afterwards the configuration no longer tells.
+        """
+        host_id, vmid = self.context.host_id, self.order.vmid
+        await self.context.fleet.change(
+            lambda change: guest_orders.set_came_without(change.db, host_id, vmid, keys)
+        )
+
+    async def _report_losses(
         self, keys: Collection[str], after: GuestObservation, copy: str, *notes: str
     ) -> None:
-        attached = {one.key for one in after.stored.disks}
+        """Warn that these disks are empty or detached, because the backup or replica did not have them."""
+        attached = {disk.key for disk in after.stored.disks}
         if losses := ", ".join(f"{key} is {'empty' if key in attached else 'detached'}" for key in keys):
             message = f"guest {self.order.vmid} lacks data that its {copy} did not have: {losses}"
             await self.context.report(Event.GUEST_WITHOUT_DISKS, ". ".join([message, *notes]), Level.WARNING)

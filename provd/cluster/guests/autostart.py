@@ -1,4 +1,4 @@
-"""Starts the guests that have stayed on a rebuilt member and start at boot.
+"""Starts the guests that have stayed on a rebuilt node and start at boot.
 
 pve-guests.service has run before the join, when the node had no guests.
 """
@@ -27,10 +27,10 @@ from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
 START_SECONDS = 1800.0
-"""For all guests, with the delays of their start order."""
+"""The time limit for starting all guests, with the delays of their start order."""
 LIST_SECONDS = 20.0
 
-_ALL_OWED = "Its guests that start at boot still have to start."
+_ALL_PENDING = "Its guests that start at boot still have to start."
 
 # startall keeps the start order, and succeeds even if a guest does not start.
 _START = """\
@@ -45,7 +45,10 @@ done
 
 
 async def mark_start_unfinished(context: Context) -> None:
-    """Call this at the join, so that the guests are not forgotten if the operation ends early."""
+    """Record as an unfinished step that the node's `onboot` guests still have to start.
+
+    Call this at the join, so that the guests are not forgotten if the operation ends early.
+    """
     if context.has_unfinished(START_GUESTS.name):  # That was about the system before this one.
         await context.resolve(START_GUESTS.name)
     if not context.plans(START_GUESTS.name) or _is_replaced(context):
@@ -54,29 +57,34 @@ async def mark_start_unfinished(context: Context) -> None:
         with trio.fail_after(LIST_SECONDS):
             guests = await _starting_at_boot(context)
     except (ClusterFailed, SshFailed, trio.TooSlowError):
-        await context.mark_unfinished(START_GUESTS.name, _ALL_OWED)
+        await context.mark_unfinished(START_GUESTS.name, _ALL_PENDING)
     else:
-        await _mark_unfinished(context, (one.vmid for one in guests))
+        await _mark_unfinished(context, (guest.vmid for guest in guests))
 
 
 async def _mark_unfinished(context: Context, vmids: Iterable[int]) -> None:
-    if owed := list(vmids):
+    """Record that exactly these guests still have to start. Without any, it changes nothing."""
+    if pending := list(vmids):
         await context.fleet.change(
             lambda change: unfinished_steps.mark_only_unfinished(
-                change.db, context.host_id, START_GUESTS.name, owed
+                change.db, context.host_id, START_GUESTS.name, pending
             )
         )
 
 
-def _owed(context: Context) -> frozenset[int] | None:
-    """None: provd has not listed them."""
-    owed = context.store.read(
+def _pending_vmids(context: Context) -> frozenset[int] | None:
+    """Return the IDs of the guests that still have to start, or None if provd has not listed them."""
+    vmids = context.store.read(
         lambda db: unfinished_steps.unfinished_guests(db, context.host_id, START_GUESTS.name)
     )
-    return frozenset(map(int, owed)) or None
+    return frozenset(map(int, vmids)) or None
 
 
 async def _start(context: Context) -> str:
+    """Start the node's `onboot` guests, except after a replacement, and return the summary of the step.
+
+    The step is incomplete if a guest does not start.
+    """
     if _is_replaced(context):
         return "provd starts no guest after a replacement"
     problems = [f"its guests did not start within {duration(START_SECONDS)}"]
@@ -91,26 +99,32 @@ async def _start(context: Context) -> str:
 
 
 def _is_replaced(context: Context) -> bool:
-    """Also a retry restores the snapshot that the replacement has pinned."""
-    snapshot = context.snapshot
-    if snapshot is None or (taken_by := snapshot.operation_id) is None:
+    """Whether the node's system comes from a replacement.
+
+    That includes a retry, which restores the configuration backup that the replacement has pinned.
+    """
+    backup = context.snapshot
+    if backup is None or (taken_by := backup.operation_id) is None:
         return False
     return context.store.read(lambda db: operations.get(db, taken_by)).kind is Kind.REPLACE
 
 
 async def _start_ready(context: Context) -> tuple[str, list[str]]:
-    """Returns the IDs of the guests that it has started, and a sentence for each other one."""
-    guests = await _wanted(context)
+    """Start the `onboot` guests whose disks and paths are there, after waiting for those.
+
+    Returns the IDs of the guests that it has started, and a sentence for each other one.
+    """
+    guests = await _guests_to_start(context)
     if not guests:
         return "", []
-    await _mark_unfinished(context, (one.vmid for one in guests))
+    await _mark_unfinished(context, (guest.vmid for guest in guests))
     # The members do not change any more, and other hosts must not wait for guests.
     await context.services[MembershipLock].release(context.operation)
     lacking = await _wait_for_needs(context, guests)
     problems = {n: f"guest {n} was not started, because {context.node} lacks {lacking[n]}" for n in lacking}
-    if ready := [one for one in guests if one.vmid not in lacking]:
+    if ready := [guest for guest in guests if guest.vmid not in lacking]:
         problems |= await _start_all(context, ready)
-    started = ", ".join(str(one.vmid) for one in ready if one.vmid not in problems)
+    started = ", ".join(str(guest.vmid) for guest in ready if guest.vmid not in problems)
     for vmid in sorted(restore_steps.given_up(context) & problems.keys()):
         await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
     await _mark_unfinished(context, problems)
@@ -120,60 +134,70 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
 
 
 async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
-    """Returns a sentence for each guest that did not start."""
-    vmids, problems = [str(one.vmid) for one in guests], {}
+    """Start these guests with `startall`, and return a sentence for each one that did not start."""
+    vmids, problems = [str(guest.vmid) for guest in guests], {}
     await context.report(Event.OPERATION_WAITS, f"waiting for these guests to start: {', '.join(vmids)}")
     done = await context.run(shell(_START, context.node, ",".join(vmids)))
     for guest in await _stopped(context, guests):
-        said = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
-        why = "".join(said[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
+        errors = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
+        why = "".join(errors[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
         problems[guest.vmid] = f"guest {guest.vmid} did not start: {one_line(why)}"
     return problems
 
 
 async def _starting_at_boot(context: Context) -> Sequence[StoredGuest]:
-    """A guest that has sat out starts only if it ran, and after its restore."""
+    """Return the node's guests with `onboot`, except templates and those with a final backup.
+
+    A guest with a final backup starts only if it ran, and after its restore.
+    """
     later = context.store.read(lambda db: final_backup.of(db, context.host_id))
     return [
-        one
-        for one in await remains.read_guests(context.run, context.node)
-        if one.config.settings.get("onboot") == "1"
-        and one.config.settings.get("template") != "1"
-        and one.vmid not in later
+        guest
+        for guest in await remains.read_guests(context.run, context.node)
+        if guest.config.settings.get("onboot") == "1"
+        and guest.config.settings.get("template") != "1"
+        and guest.vmid not in later
     ]
 
 
-async def _wanted(context: Context) -> Sequence[StoredGuest]:
-    """HA starts its own services. A guest that is no longer owed may be off on purpose."""
-    owed = _owed(context)
-    guests = [one for one in await _starting_at_boot(context) if owed is None or one.vmid in owed]
+async def _guests_to_start(context: Context) -> Sequence[StoredGuest]:
+    """Return the stopped `onboot` guests that provd still has to start.
+
+    HA starts its own services. A guest that the unfinished step no longer lists may be off on purpose.
+    """
+    pending = _pending_vmids(context)
+    guests = [guest for guest in await _starting_at_boot(context) if pending is None or guest.vmid in pending]
     if not guests:
         return []
     password = (await context.with_password()).password
     services = await context.services.admin.services_on(context.node, password)
-    managed = {one.vmid for one in services if one.state != "ignored"}
-    return await _stopped(context, [one for one in guests if one.vmid not in managed])
+    managed = {service.vmid for service in services if service.state != "ignored"}
+    return await _stopped(context, [guest for guest in guests if guest.vmid not in managed])
 
 
 async def _stopped(context: Context, guests: Sequence[StoredGuest]) -> Sequence[StoredGuest]:
-    words = (word for one in guests for word in (program_of(one.kind), str(one.vmid)))
+    """Ask the node which of these guests do not run, and return those."""
+    words = (word for guest in guests for word in (program_of(guest.kind), str(guest.vmid)))
     stopped = (await remains.output_of(context.run, shell(_STOPPED, *words))).split()
-    return [one for one in guests if str(one.vmid) in stopped]
+    return [guest for guest in guests if str(guest.vmid) in stopped]
 
 
 async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
-    """Returns what each guest still lacks. provd does not wait for guests that were given up."""
+    """Wait a limited time for the volumes and paths of these guests, and return what each one still lacks.
+
+    provd does not wait for discarded guests.
+    """
     deadline, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(POLL_SECONDS)
     given_up, reported = restore_steps.given_up(context), ""
     while True:
         _, volumes = await restore_steps.read_guests_and_volumes(context)
-        needs = {one.vmid: dict(needed_paths(one)) for one in guests}
+        needs = {guest.vmid: dict(needed_paths(guest)) for guest in guests}
         done = await context.run(absent_command({path for paths in needs.values() for path in paths}))
         if done.exit_status != 0:
             raise ClusterFailed(done.last_lines)
         lacking = {}
         for guest in guests:
-            names = [one.name for one in restore_steps.missing_disks(guest, volumes)]
+            names = [disk.name for disk in restore_steps.missing_disks(guest, volumes)]
             names += [name for path, name in needs[guest.vmid].items() if path in done.stdout.splitlines()]
             if names:
                 lacking[guest.vmid] = one_line(" and ".join(names))
@@ -187,6 +211,7 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
+    """Yield the warning that guests stay off if the operation is cancelled before they have started."""
     if context.has_unfinished(START_GUESTS.name):
         first = "mark it as ready and " if context.has_temporary_key else ""
         yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
@@ -197,7 +222,7 @@ START_GUESTS = Step(
     name=unfinished_steps.START_GUESTS,
     title="Start the guests that start at boot",
     do=_start,
-    when=lambda it: it.joins and (it.is_member or it.pinned),
+    when=lambda situation: situation.joins and (situation.is_member or situation.pinned),
     keeps_login=True,
     on_cancel=_on_cancel,
 )

@@ -1,4 +1,4 @@
-"""Holds a restore to the age that the plan of the replacement has shown."""
+"""Prevents a restore from an older backup than the plan of the replacement has shown."""
 
 from provd.domain.errors import ClusterFailed
 from provd.domain.guests.recovery_options import Backup
@@ -8,11 +8,14 @@ from provd.store.recovery import replace
 
 
 def require_planned_age(context: Context, vmid: int, backup: Backup) -> None:
-    """The owner can order an older one from the list of guests. Raises `ClusterFailed`."""
+    """Raise `ClusterFailed` if the backup is older than the one that the plan of the replacement has shown.
+
+    The owner can still order an older one from the list of guests.
+    """
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     if past is None or context.operation.kind is Kind.GUESTS:
         return
-    for shown in (one.shown for one in past.restores if one.vmid == vmid and one.shown):
+    for shown in (restore.shown for restore in past.restores if restore.vmid == vmid and restore.shown):
         # A node in another time zone gives the same backup another time.
         if backup.volume != shown.volume and backup.at.timestamp() < shown.timestamp:
             raise ClusterFailed(

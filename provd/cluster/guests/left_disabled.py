@@ -11,9 +11,12 @@ from provd.domain.guests.guest_orders import GuestOrder
 from provd.proxmox.read.probe import ClusterView
 
 
-async def read(looks: GuestObserver, order: GuestOrder) -> list[str]:
-    """Returns sentences without their full stops."""
-    before, context = looks.first.view, looks.context
+async def read(observer: GuestObserver, order: GuestOrder) -> list[str]:
+    """Read whether the guest's HA service or replication is still disabled, and return sentences on that.
+
+    The sentences have no full stops.
+    """
+    before, context = observer.first.view, observer.context
     if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):
         return []
     try:
@@ -24,7 +27,10 @@ async def read(looks: GuestObserver, order: GuestOrder) -> list[str]:
 
 
 def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
-    """The command is only safe for a guest that a rescue has left with its old disks."""
+    """Yield sentences that say that the guest's replication stays paused, or its HA service disabled.
+
+    The command that enables the service is only safe for a guest that a rescue has left with its old disks.
+    """
     paused = view.paused[order.vmid].jobs if order.vmid in view.paused else ()
     disabled = (job for job in view.jobs_of(order.vmid) if job.disabled and not job.removing)
     if jobs := sorted({job.id for job in paused if not job.stays_removed} | {job.id for job in disabled}):

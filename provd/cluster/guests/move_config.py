@@ -1,4 +1,4 @@
-"""Moves the configuration of a guest to another member without its disks, and back after a failed restore.
+"""Moves the configuration of a guest to another node without its disks, and back after a failed restore.
 
 A guest that moves for a restore is locked until that has succeeded, because the names of its volumes can mean
 other data on its target. Its old configuration lies beside it, so the cluster tells what is left to do.
@@ -25,22 +25,32 @@ _BOTH = 'said="$(sh -c "$1" && sh -c "$2")" && echo "$said"'
 STALE_LOCKS = frozenset(
     {"backup", "clone", "fstrim", "migrate", "mounted", "snapshot", "snapshot-delete", "suspending"}
 )
-"""Their tasks die with the node, and leave the disks usable. A start resumes a guest that is `suspended`."""
+"""The locks whose tasks die with the node, and leave the disks usable.
+
+`suspended` is not among them, because a start resumes such a guest.
+"""
 
 
 @frozen
 class UnfinishedMove:
+    """A guest whose configuration has moved to `target` for a restore, and has not been cleaned up after."""
+
     guest: StoredGuest
-    """As it was on the node that has died."""
+    """The guest as it was on the node that has died."""
     target: str
     has_ended: bool = False
-    """Its present configuration is valid or was deleted, so only the old one is left to remove."""
+    """Whether its present configuration is valid or was deleted, so that only the old one is left to remove.
+    """
 
 
 def take_over_command(
     guest: StoredGuest, dropped: Iterable[str], *, is_dead: bool = False, home: str = ""
 ) -> str:
-    """For the member that takes it. `is_dead` is about its node. With `home`, it moves for a restore."""
+    """Return the command with which a node takes over a guest's configuration, without the `dropped` keys.
+
+    `is_dead` says that the guest's present node is dead. With `home`, the guest moves for a restore, and is
+    locked.
+    """
     is_stale = is_dead and guest.config.settings.get("lock") in STALE_LOCKS
     return shell(
         _TAKE_OVER,
@@ -57,19 +67,28 @@ def take_over_command(
 
 
 def take_back_command(move: UnfinishedMove) -> str:
-    """For any member, if the target is offline. It prints `returned` if the guest went back."""
+    """Return the command that moves an unrestored guest's configuration back to its old node.
+
+    Any node can run it if the target is offline. It prints `returned` if the guest went back.
+    """
     return shell(_TAKE_BACK, move.guest.directory, str(move.guest.vmid), move.target, move.guest.node)
 
 
 def settle_command(move: UnfinishedMove) -> str:
-    """The same for the target. It first waits for the restore, or frees what an interrupted one has made."""
+    """Return the command for the target that ends a restore, and moves the guest back if that has failed.
+
+    It first waits for the restore, or frees what an interrupted one has made.
+    """
     return shell(_BOTH, restore_commands.settle_command(move.guest.vmid), take_back_command(move))
 
 
 async def read_unfinished(run: Run, node: str) -> Sequence[UnfinishedMove]:
-    """Of the guests that have left `node`. Raises `ClusterFailed`."""
+    """Return the unfinished moves of the guests that have left `node` for a restore.
+
+    Raises `ClusterFailed`.
+    """
     output = await output_of(run, shell(_UNFINISHED, node))
-    found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf (open|ended) (.*)$", output)
+    rows = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf (open|ended) (.*)$", output)
     return [
         UnfinishedMove(
             StoredGuest(
@@ -82,7 +101,7 @@ async def read_unfinished(run: Run, node: str) -> Sequence[UnfinishedMove]:
             target,
             state == "ended",
         )
-        for target, directory, vmid, state, text in found
+        for target, directory, vmid, state, text in rows
     ]
 
 

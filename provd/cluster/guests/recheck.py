@@ -1,4 +1,4 @@
-"""Looks at one guest of a dead member at a time. The number of questions does not depend on the others."""
+"""Reads the state of one guest of a dead node at a time. Other guests do not add to the queries."""
 
 from collections import defaultdict
 from collections.abc import Collection, Mapping
@@ -28,7 +28,10 @@ COMMAND_SECONDS = 600.0
 
 
 async def run_on_node(context: Context, node: str, command: str) -> Completed:
-    """A new system may only have the temporary key."""
+    """Run a command on a node, through the operation's own login if its new system has the temporary key.
+
+    A new system may accept no other key.
+    """
     if node == context.node and context.has_temporary_key:
         return await context.run(command)
     return await run_on(context.services.admin, node, command)
@@ -36,6 +39,8 @@ async def run_on_node(context: Context, node: str, command: str) -> Completed:
 
 @frozen
 class GuestObservation:
+    """One guest at one moment: the cluster, the guest's configuration, and its recovery option."""
+
     view: ClusterView
     stored: StoredGuest
     found: GuestRecovery
@@ -43,33 +48,45 @@ class GuestObservation:
 
 @frozen(eq=False)
 class GuestObserver:
-    """Its methods raise `ClusterFailed` and `SshFailed`."""
+    """Reads the current state of the guests of an operation.
+
+    Its methods raise `ClusterFailed` and `SshFailed`.
+    """
 
     context: Context
     first: RecoveryReader
-    """Later looks keep what it knows about the storages, the servers and the old system."""
+    """The first reader.
+
+    Later ones keep what it knows about storages, infrastructure guests and the old system.
+    """
     guests: Mapping[int, StoredGuest]
-    """As of the first look."""
+    """The guests as they were first read."""
     _logins: defaultdict[str, trio.Semaphore] = Factory(lambda: defaultdict(lambda: trio.Semaphore(AT_ONCE)))
 
     @classmethod
     async def open(cls, context: Context, orders: Collection[GuestOrder]) -> Self:
-        """An order with a target comes from a plan, which has just read the storages."""
+        """Read the cluster and the guests of the operation's node and orders, and return an observer.
+
+        An order with a target comes from a plan, which has just read the storages, so those are reused.
+        """
         view, dead = await ClusterView.read(context.services.admin), None
         if context.node not in view.online:
-            member = view.cluster.node(context.node) if view.cluster is not None else None
-            dead = await dead_node(context.services[SystemReader], context.host, member)
+            node = view.cluster.node(context.node) if view.cluster is not None else None
+            dead = await dead_node(context.services[SystemReader], context.host, node)
         run = partial(run_on_node, context)
-        vmids, is_planned = [one.vmid for one in orders], any(one.target for one in orders)
+        vmids, is_planned = [order.vmid for order in orders], any(order.target for order in orders)
         defined = context.services[RescueCache].of(context.host).storages if is_planned else None
         guests, reader = await RecoveryReader.open(run, view, context.node, vmids, dead=dead, defined=defined)
-        return cls(context, reader, {one.vmid: one for one in guests})
+        return cls(context, reader, {guest.vmid: guest for guest in guests})
 
     async def at(self, order: GuestOrder, *, has_arrived: bool = False) -> GuestObservation:
-        """It also updates the guest's entry in the list. If it `has_arrived`, its servers run."""
+        """Read the current state of the order's guest, and update its entry in the task list.
+
+        If it `has_arrived`, the infrastructure guests that it needs count as running.
+        """
         context, vmids = self.context, (order.vmid,)
         view, probe = await ClusterView.read(context.services.admin), Probe(self._ask)
-        nodes = sorted(view.online, key=lambda one: one != order.target)
+        nodes = sorted(view.online, key=lambda node: node != order.target)
         guests = await probe.ask(nodes, remains.read_guests, "", vmids)
         if isinstance(guests, NoAnswer):
             raise ClusterFailed(guests.reason)
@@ -85,20 +102,21 @@ class GuestObserver:
             is_rescue=bool(order.target),
             opened=context.services[RescueCache].of(context.host).opened if order.target else {},
         )
-        found = await reader.fate(guests[0], order.backup)
-        await context.fleet.change(lambda change: record(change, context.host_id, [found], adds=False))
-        return GuestObservation(view, guests[0], found)
+        recovery = await reader.fate(guests[0], order.backup)
+        await context.fleet.change(lambda change: record(change, context.host_id, [recovery], adds=False))
+        return GuestObservation(view, guests[0], recovery)
 
-    async def is_running(self, look: GuestObservation) -> bool:
-        """The list of the cluster's guests is some seconds behind, so this asks the guest's node."""
-        guest = look.found.guest
+    async def is_running(self, observed: GuestObservation) -> bool:
+        """Ask the guest's node whether it runs. The cluster's list of guests is some seconds behind."""
+        guest = observed.found.guest
         return guest.is_node_online and await remains.is_running(self.on(guest.node), guest.kind, guest.vmid)
 
     def on(self, node: str) -> Run:
-        """For commands that take minutes at most."""
+        """Return a function that runs commands on this node. It is for those that take minutes at most."""
         return partial(self._ask, node)
 
     async def _ask(self, node: str, command: str) -> Completed:
+        """Run a command on a node, with a time limit and a limit on concurrent logins."""
         async with self._logins[node]:
             with trio.move_on_after(COMMAND_SECONDS):
                 return await run_on_node(self.context, node, command)

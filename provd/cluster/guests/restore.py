@@ -40,25 +40,28 @@ async def restore(
     is_home: bool,
     progress: Progress | None = None,
 ) -> list[str]:
-    """It takes as long as the backup needs, and the node finishes it even if this is cancelled.
+    """Restore some volumes of a guest from a backup, verify the result, and return notes for the owner.
 
-    `storages` has the keys to restore. The `dropped` ones become comments, but at home a mount point comes
-    back empty. Returns sentences for the owner. Raises `ClusterFailed` and `SshFailed`.
+    It takes as long as the backup needs, and the node finishes it even if this is cancelled. `storages` has
+    the storage for each key to restore. The `dropped` keys become comments, but on the guest's own node
+    (`is_home`) a mount point comes back empty. Raises `ClusterFailed` and `SshFailed`.
     """
     if not storages or not storages.keys() <= backup.holds or not all(storages.values()):
         raise ClusterFailed(f"provd cannot restore {', '.join(storages) or 'anything'} from {backup.volume}")
     if is_home and guest.kind == "lxc":
-        known = {one.slot for one in backup.volumes if one.storage and not one.is_held} & {*dropped}
-        storages = {one.key: one.storage for one in guest.disks if one.storage and one.key in known} | {
+        known = {saved.slot for saved in backup.volumes if saved.storage and not saved.is_held} & {*dropped}
+        storages = {disk.key: disk.storage for disk in guest.disks if disk.storage and disk.key in known} | {
             **storages
         }
     dropped = [key for key in dropped if key not in storages]
     wanted = _worth_listing(guest, backup, storages, is_home=is_home)
     listings, unlisted = await _list(run, wanted, needed=storages.values())
     ejected = [
-        one.key
-        for one in guest.config.volumes()
-        if ":iso/" in one.name and one.storage in listings and one.name not in listings[one.storage]
+        volume.key
+        for volume in guest.config.volumes()
+        if ":iso/" in volume.name
+        and volume.storage in listings
+        and volume.name not in listings[volume.storage]
     ]
     unused = await _unused(run, guest, {*storages, *dropped}, listings, is_home=is_home)
 
@@ -66,26 +69,32 @@ async def restore(
         command = commands.restore_command(guest, chosen, dropped=dropped, ejected=ejected, unused=unused)
         return await _run_with_progress(run, guest.vmid, command, progress)
 
-    said = await run_fitted(run, _fitting(guest, backup, storages, dropped, listings), attempt)
+    output = await run_fitted(run, _candidate(guest, backup, storages, dropped, listings), attempt)
     after = await _verify(run, guest, storages, dropped)
-    return [*left_volumes(said), *unlisted, *_notes(guest, after, backup, ejected, unused)]
+    return [*left_volumes(output), *unlisted, *_notes(guest, after, backup, ejected, unused)]
 
 
 def _worth_listing(
     guest: StoredGuest, backup: Backup, storages: Mapping[str, str], *, is_home: bool
 ) -> set[str]:
-    """Most guests need no look, so their restore begins sooner."""
+    """Return the storages whose volumes have to be listed before the restore.
+
+    Most guests need none, so their restore begins sooner.
+    """
     if (is_home and guest.config.settings.get("lock") == "create") or any(
-        one.is_cloud_init for one in backup.volumes
+        saved.is_cloud_init for saved in backup.volumes
     ):
-        return {*storages.values(), *(one.storage for one in guest.config.volumes())}
-    return {one.storage for one in guest.config.volumes() if one not in guest.disks}
+        return {*storages.values(), *(volume.storage for volume in guest.config.volumes())}
+    return {volume.storage for volume in guest.config.volumes() if volume not in guest.disks}
 
 
 async def _list(
     run: Run, storages: Collection[str], *, needed: Collection[str]
 ) -> tuple[Listings, list[str]]:
-    """Also returns a sentence for each one that has not answered."""
+    """List the volumes of these storages, and return them with a sentence for each storage that failed.
+
+    Raises `ClusterFailed` if a `needed` one fails.
+    """
     listings, notes = {}, []
     for storage in filter(None, storages):
         try:
@@ -97,13 +106,14 @@ async def _list(
     return listings, notes
 
 
-def _fitting(
+def _candidate(
     guest: StoredGuest,
     backup: Backup,
     storages: Mapping[str, str],
     dropped: Collection[str],
     listings: Listings,
 ) -> RestoreCandidate:
+    """Describe the restore of the guest without its `dropped` keys, beside the volumes in `listings`."""
     settings = {key: value for key, value in guest.config.settings.items() if key not in dropped}
     guest = evolve(guest, config=evolve(guest.config, settings=settings))
     present = {name for names in listings.values() for name in names}
@@ -113,21 +123,30 @@ def _fitting(
 async def _unused(
     run: Run, guest: StoredGuest, replaced: Collection[str], listings: Listings, *, is_home: bool
 ) -> list[str]:
-    """The name of a lost one can go to a restored volume. On another node, it means another volume."""
-    old = [one for one in guest.config.volumes() if one.key.startswith("unused")]
+    """Return the volumes that the guest lists as unused disks after the restore.
+
+    Those are its unused disks that still exist and, on its own node, the existing disks that are `replaced`.
+    The name of a lost one can go to a restored volume. On another node, a local name means another volume.
+    """
+    old = [volume for volume in guest.config.volumes() if volume.key.startswith("unused")]
     if old and not is_home:
         defined = await guests.read_storages(run)
-        old = [one for one in old if one.storage in defined and defined[one.storage].is_shared]
-    names = [one.name for one in old if one.storage not in listings or one.name in listings[one.storage]]
-    found = (one for one in guest.disks if is_home and one.name in listings.get(one.storage, ()))
-    return names + [one.name for one in found if one.key in replaced]
+        old = [volume for volume in old if volume.storage in defined and defined[volume.storage].is_shared]
+    names = [
+        volume.name
+        for volume in old
+        if volume.storage not in listings or volume.name in listings[volume.storage]
+    ]
+    existing = (disk for disk in guest.disks if is_home and disk.name in listings.get(disk.storage, ()))
+    return names + [disk.name for disk in existing if disk.key in replaced]
 
 
 async def _run_with_progress(run: Run, vmid: int, command: str, progress: Progress | None) -> str:
+    """Run the restore command while reporting its progress, and return its output. Raises `RestoreFailed`."""
     failure = None
     async with trio.open_nursery() as nursery:
         if progress is not None:
-            nursery.start_soon(_follow, run, vmid, progress)
+            nursery.start_soon(_poll_progress, run, vmid, progress)
         try:
             done = await run(command)
         except (ClusterFailed, SshFailed) as exc:
@@ -141,8 +160,11 @@ async def _run_with_progress(run: Run, vmid: int, command: str, progress: Progre
     return done.stdout
 
 
-async def _follow(run: Run, vmid: int, progress: Progress) -> None:
-    """Only the restore of a virtual machine prints how far it is."""
+async def _poll_progress(run: Run, vmid: int, progress: Progress) -> None:
+    """Poll the restore's last line of output and pass it to `progress`, until cancelled.
+
+    Only the restore of a virtual machine prints a percentage.
+    """
     while True:
         await trio.sleep(PROGRESS_SECONDS)
         with suppress(ClusterFailed, SshFailed):
@@ -154,36 +176,43 @@ async def _follow(run: Run, vmid: int, progress: Progress) -> None:
 async def _verify(
     run: Run, old: StoredGuest, storages: Mapping[str, str], dropped: Collection[str]
 ) -> StoredGuest:
-    """The node has seen that the restored volumes are new, and on their storage."""
+    """Return the restored guest. Raises `ClusterFailed` unless it is unlocked and has the planned disks.
+
+    The node has already checked that the restored volumes are new, and on their storage.
+    """
     found = await guests.read_guests(run, "", [old.vmid])
     if not found or found[0].node != old.node or "lock" in found[0].config.settings:
         raise ClusterFailed("its configuration has not come back after the restore")
-    now = {one.key: one.storage if one.key in storages else one.name for one in found[0].disks}
-    expected = {one.key: storages.get(one.key, one.name) for one in old.disks if one.key not in dropped}
+    now = {disk.key: disk.storage if disk.key in storages else disk.name for disk in found[0].disks}
+    expected = {disk.key: storages.get(disk.key, disk.name) for disk in old.disks if disk.key not in dropped}
     if wrong := sorted({key for key, _ in now.items() ^ expected.items()}):
         raise ClusterFailed(f"these disks are not as planned after the restore: {', '.join(wrong)}")
     return found[0]
 
 
-def left_volumes(said: str) -> list[str]:
+def left_volumes(output: str) -> list[str]:
+    """Return a warning for each volume that the output of restore.sh reports as left over from a restore."""
     return [
         f"{name} on {node} seems to be left from a restore. If you have not made it, run "
         f"`pvesm free {name}` on {node}. On another node, that name can be the guest's real disk."
-        for name, node in (map(one_line, row) for row in re.findall(r"(?m)^left (\S+) (\S+)$", said))
+        for name, node in (map(one_line, row) for row in re.findall(r"(?m)^left (\S+) (\S+)$", output))
     ]
 
 
 def _notes(
     guest: StoredGuest, after: StoredGuest, backup: Backup, ejected: Sequence[str], unused: Sequence[str]
 ) -> list[str]:
+    """Return sentences for the owner on how the restored guest differs from what it was before."""
     notes = [f"The CD image in {key} is gone, so that drive is empty now." for key in ejected]
     notes += [
-        f"{one.key} of the backup was not restored, because the guest no longer has that volume."
-        for one in backup.volumes
-        if one.is_held and not one.slot
+        f"{saved.key} of the backup was not restored, because the guest no longer has that volume."
+        for saved in backup.volumes
+        if saved.is_held and not saved.slot
     ]
     notes += [
-        f"{one.name} was {one.key}, and is an unused disk now." for one in guest.disks if one.name in unused
+        f"{disk.name} was {disk.key}, and is an unused disk now."
+        for disk in guest.disks
+        if disk.name in unused
     ]
     quotas = {disk.key: disk.size for disk in guest.disks if is_subvolume(disk)}
     notes += [

@@ -20,7 +20,10 @@ Attempt = Callable[[Recipe], Awaitable[str]]
 
 
 class RestoreFailed(ClusterFailed):
-    """With the causes that restore.sh reports. It reports none unless the guest is as before."""
+    """A failed restore, with the causes that restore.sh reports.
+
+    It reports none unless the guest is as before.
+    """
 
     def __init__(self, message: str, output: str) -> None:
         super().__init__(message)
@@ -29,43 +32,55 @@ class RestoreFailed(ClusterFailed):
 
     @property
     def lacked_room(self) -> bool:
+        """Whether the restore has filled a volume, or was stopped because its storage was full."""
         return bool(self.causes & {"full", "stopped"})
 
     def with_advice(self, advice: str) -> ClusterFailed:
         return ClusterFailed(f"{str(self).rstrip('.')}. {advice.rstrip('.')}")
 
 
-async def run_fitted(run: Run, fitting: RestoreCandidate, attempt: Attempt) -> str:
-    """Return the output of the attempt that has succeeded. Raises `ClusterFailed` and `SshFailed`."""
+async def run_fitted(run: Run, candidate: RestoreCandidate, attempt: Attempt) -> str:
+    """Run a restore with a recipe that fits the storages, and repeat it with another one if it lacks space.
+
+    Returns the output of the attempt that has succeeded. Raises `ClusterFailed` and `SshFailed`.
+    """
     probe = Probe(lambda _, command: run(command))
-    if fitting.guest.kind == "lxc" and _depends_on_storage_types(fitting):
-        if isinstance(defined := await probe.ask([fitting.node], guests.read_storages), NoAnswer):
+    if candidate.guest.kind == "lxc" and _depends_on_storage_types(candidate):
+        if isinstance(defined := await probe.ask([candidate.node], guests.read_storages), NoAnswer):
             raise ClusterFailed(f"provd could not read the storages: {defined.reason}")
-        fitting = evolve(fitting, defined=defined)
-    if fitting.ordinary().temporary:
-        fitting = await with_free_space(fitting, probe, [fitting.node])
-    if fitting.guest.kind == "lxc":
-        return await _restore_container(fitting, attempt, probe)
-    return await _restore_machine(fitting, attempt)
+        candidate = evolve(candidate, defined=defined)
+    if candidate.ordinary().temporary:
+        candidate = await with_free_space(candidate, probe, [candidate.node])
+    if candidate.guest.kind == "lxc":
+        return await _restore_container(candidate, attempt, probe)
+    return await _restore_machine(candidate, attempt)
 
 
-def _depends_on_storage_types(fitting: RestoreCandidate) -> bool:
-    return bool(fitting.ordinary().temporary) or any(
-        not disk.size or (is_subvolume(disk) and fitting.storages[disk.key] != disk.storage)
-        for disk in fitting.guest.disks
-        if disk.key in fitting.storages
+def _depends_on_storage_types(candidate: RestoreCandidate) -> bool:
+    """Whether a container's restore needs the storage definitions to choose its sizes and places.
+
+    That is so with a temporary copy, a volume without a size limit, or a subvolume that changes its storage.
+    """
+    return bool(candidate.ordinary().temporary) or any(
+        not disk.size or (is_subvolume(disk) and candidate.storages[disk.key] != disk.storage)
+        for disk in candidate.guest.disks
+        if disk.key in candidate.storages
     )
 
 
-async def _restore_machine(fitting: RestoreCandidate, attempt: Attempt) -> str:
-    """Another restore can take the room. And a thin disk can fit although its full size does not."""
-    first, single_disks = fitting.best(), fitting.single_disks()
+async def _restore_machine(candidate: RestoreCandidate, attempt: Attempt) -> str:
+    """Restore a VM with the best recipe, and once more with the other one if that can avoid the failure.
+
+    The recipes restore all disks or only the lost ones. Another restore can take the space, and a thin disk
+    can fit although its full size does not.
+    """
+    first, single_disks = candidate.best(), candidate.single_disks()
     try:
         return await attempt(first)
     except RestoreFailed as exc:
         failure = exc
     if first == single_disks and "incompatible" in failure.causes:
-        second = fitting.ordinary()
+        second = candidate.ordinary()
     elif single_disks is not None and first != single_disks and failure.lacked_room:
         second = single_disks
     else:
@@ -77,21 +92,22 @@ async def _restore_machine(fitting: RestoreCandidate, attempt: Attempt) -> str:
 
 
 async def _restore_container(
-    fitting: RestoreCandidate, attempt: Attempt, probe: Probe, enlargements: int = 0
+    candidate: RestoreCandidate, attempt: Attempt, probe: Probe, enlargements: int = 0
 ) -> str:
-    recipe = fitting.best()
+    """Restore a container, and repeat that with larger volumes, a few times, while its files do not fit."""
+    recipe = candidate.best()
     try:
         return await attempt(recipe)
     except RestoreFailed as exc:
         if not exc.lacked_room:
             raise
         failure = exc
-    fitting = await with_free_space(fitting, probe, [fitting.node])
+    candidate = await with_free_space(candidate, probe, [candidate.node])
     # After a stop, the storage is full, so a larger volume would only fill it again.
     may_grow = "stopped" not in failure.causes and enlargements < MOST_ENLARGEMENTS
-    if not (sizes := fitting.larger_sizes(recipe, failure.paths) if may_grow else {}):
+    if not (sizes := candidate.larger_sizes(recipe, failure.paths) if may_grow else {}):
         advice = "Its files need more space. Make room, or choose another storage, and repeat the restore"
-        missing = fitting.missing_room()
+        missing = candidate.missing_room()
         raise failure.with_advice(str(missing) if missing and missing.is_known else advice) from failure
-    larger = evolve(fitting, enlarged={**fitting.enlarged, **sizes})
+    larger = evolve(candidate, enlarged={**candidate.enlarged, **sizes})
     return await _restore_container(larger, attempt, probe, enlargements + 1)

@@ -1,4 +1,4 @@
-"""Lists what the guests of a replaced or rebuilt member need, and restores the chosen ones."""
+"""Lists what the guests of a replaced or rebuilt node need, and restores the chosen ones."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -33,24 +33,33 @@ from provd.store.recovery import failback, replace
 READ_SECONDS = 300.0
 
 Volumes = Mapping[str, frozenset[str]]
-"""By storage. One that cannot be listed is left out."""
+"""The volume IDs by storage. A storage that cannot be listed is left out."""
 
 
 def chosen(context: Context) -> list[GuestOrder]:
-    """A guest that has sat out gets its final backup, unless the replacement names another one."""
-    sitting = context.store.read(lambda db: final_backup.of(db, context.host_id))
-    orders = {vmid: one.order for vmid, one in sitting.items() if one.order is not None}
+    """Return the orders for guests that have a final backup, or that the replacement restores.
+
+    A guest gets its final backup, unless the replacement names another one.
+    """
+    backed_up = context.store.read(lambda db: final_backup.of(db, context.host_id))
+    orders = {vmid: guest.order for vmid, guest in backed_up.items() if guest.order is not None}
     past = context.store.read(lambda db: replace.current(db, context.host_id))
-    for one in past.restores if past else ():
-        own = orders.get(one.vmid, GuestOrder(vmid=one.vmid, action=GuestAction.RESTORE))
-        orders[one.vmid] = evolve(
-            own, action=GuestAction.RESTORE, backup=one.backup or own.backup, start=one.start or own.starts
+    for restore in past.restores if past else ():
+        own = orders.get(restore.vmid, GuestOrder(vmid=restore.vmid, action=GuestAction.RESTORE))
+        orders[restore.vmid] = evolve(
+            own,
+            action=GuestAction.RESTORE,
+            backup=restore.backup or own.backup,
+            start=restore.start or own.starts,
         )
     return list(orders.values())
 
 
 def given_up(context: Context) -> frozenset[int]:
-    """A retry or a repair takes them from the rebuild."""
+    """Return the IDs of the guests that the owner has discarded.
+
+    A retry or repair takes them from the rebuild.
+    """
 
     def read(db: Db) -> frozenset[int]:
         rebuild = (
@@ -62,7 +71,10 @@ def given_up(context: Context) -> frozenset[int]:
 
 
 async def list_discarded_guests(context: Context) -> None:
-    """They get the same list and actions as after a replacement. Those need provd's SSH key."""
+    """Add the step that checks and lists the discarded guests to the operation, if there are any.
+
+    They get the same list and actions as after a replacement. Those need provd's SSH key.
+    """
     vmids = ", ".join(map(str, sorted(context.safeguards.given_up)))
     if vmids and context.services.admin.key is not None:
         await context.mark_unfinished(
@@ -72,21 +84,29 @@ async def list_discarded_guests(context: Context) -> None:
 
 
 async def settled_recoveries(context: Context) -> Sequence[GuestRecovery]:
-    """It waits for the restores of an earlier attempt, and lists the guests. Raises `ClusterFailed`."""
+    """Wait for the restores of an earlier attempt, update the task list, and return the recovery options.
+
+    Raises `ClusterFailed`.
+    """
     for order in chosen(context):
         await context.run(settle_command(order.vmid))
     return await _list(context, adds=True)
 
 
-def needs_of(found: GuestRecovery) -> tuple[int, ...]:
-    """A guest that has a backup within reach does not fail with a server that may have a newer one."""
-    if found.backup is None:
-        return found.guest.waits_for
-    return tuple(one.vmid for one in found.guest.disks_wait_for if one.vmid != found.guest.vmid)
+def needs_of(recovery: GuestRecovery) -> tuple[int, ...]:
+    """Return the IDs of the infrastructure guests that must run before this guest can be recovered.
+
+    A guest that has a backup within reach does not fail with a server that may have a newer one.
+    """
+    if recovery.backup is None:
+        return recovery.guest.waits_for
+    return tuple(
+        server.vmid for server in recovery.guest.disks_wait_for if server.vmid != recovery.guest.vmid
+    )
 
 
 def worth_trying(
-    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestRecovery]
+    context: Context, orders: Sequence[GuestOrder], recoveries: Sequence[GuestRecovery]
 ) -> list[GuestOrder]:
     """Leave out the restores for which the plan had no backup, and the search has found none.
 
@@ -94,73 +114,92 @@ def worth_trying(
     """
     past = context.store.read(lambda db: replace.current(db, context.host_id))
     hoped_for = {restore.vmid for restore in (past.restores if past else ()) if restore.shown is None}
-    lost = hoped_for.intersection(fate.guest.vmid for fate in fates if fate.guest.has_no_backup)
+    lost = hoped_for.intersection(
+        recovery.guest.vmid for recovery in recoveries if recovery.guest.has_no_backup
+    )
     return [order for order in orders if order.backup or order.vmid not in lost]
 
 
 async def carry_out_in_order(
-    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestRecovery]
+    context: Context, orders: Sequence[GuestOrder], recoveries: Sequence[GuestRecovery]
 ) -> list[str]:
-    starting = {one.vmid for one in orders if one.start or one.action is GuestAction.START}
-    needs = {one.guest.vmid: tuple(vmid for vmid in needs_of(one) if vmid in starting) for one in fates}
-    return await carry_out(context, [evolve(one, after=needs.get(one.vmid, ())) for one in orders])
+    """Carry out the orders, each after the infrastructure guests that it needs, and return the failures."""
+    starting = {order.vmid for order in orders if order.start or order.action is GuestAction.START}
+    needs = {
+        recovery.guest.vmid: tuple(vmid for vmid in needs_of(recovery) if vmid in starting)
+        for recovery in recoveries
+    }
+    return await carry_out(context, [evolve(order, after=needs.get(order.vmid, ())) for order in orders])
 
 
 async def _restore(context: Context) -> str:
+    """Restore the chosen guests of the node, warn of those that still lack disks, and return a summary."""
     tried = context.store.read(lambda db: final_backup.of(db, context.host_id))
-    orders = [one for one in chosen(context) if one.vmid not in tried]
+    orders = [order for order in chosen(context) if order.vmid not in tried]
     try:
-        fates = await settled_recoveries(context)
-        problems = await carry_out_in_order(context, worth_trying(context, orders, fates), fates)
-        fates = await _list(context, adds=False) if orders else fates
+        recoveries = await settled_recoveries(context)
+        problems = await carry_out_in_order(context, worth_trying(context, orders, recoveries), recoveries)
+        recoveries = await _list(context, adds=False) if orders else recoveries
     except ClusterFailed as exc:
         message = f"provd could not look for the disks of its guests: {exc}"
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, message) from exc
-    for one in fates:
-        if not one.guest.is_whole and not one.guest.runs:
-            message = f"guest {one.guest.vmid} keeps its configuration. {one.message}"
+    for recovery in recoveries:
+        if not recovery.guest.is_whole and not recovery.guest.runs:
+            message = f"guest {recovery.guest.vmid} keeps its configuration. {recovery.message}"
             await context.report(Event.GUEST_WITHOUT_DISKS, message, Level.WARNING)
-        elif one.guest.start_obstacles and any(order.vmid == one.guest.vmid for order in orders):
+        elif recovery.guest.start_obstacles and any(order.vmid == recovery.guest.vmid for order in orders):
             await context.report(
-                Event.GUEST_NOT_STARTED, f"guest {one.guest.vmid}: {one.message}", Level.WARNING
+                Event.GUEST_NOT_STARTED, f"guest {recovery.guest.vmid}: {recovery.message}", Level.WARNING
             )
     if problems:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, "; ".join(problems))
     tasks = context.store.read(lambda db: guest_orders.of(db, context.host_id))
-    waiting = ", ".join(str(one.vmid) for one in tasks)
-    said = f"these guests need attention: {waiting}" if waiting else "no guest needs attention"
+    waiting = ", ".join(str(task.vmid) for task in tasks)
+    summary = f"these guests need attention: {waiting}" if waiting else "no guest needs attention"
     if context.store.read(lambda db: failback.of(db, context.host_id)):
         advice = f"its rescued guests stay where they are until `provd host return {context.host.hostname}`"
         await context.report(Event.GUEST_STAYS, advice)
-        return f"{said}; {advice}"
-    return said
+        return f"{summary}; {advice}"
+    return summary
 
 
 async def _list(context: Context, *, adds: bool) -> Sequence[GuestRecovery]:
+    """Read the recovery options of the node's guests, update the task list, and return them.
+
+    Without `adds`, no guest is added to the list.
+    """
     view = await ClusterView.read(context.services.admin)
     if context.node not in view.online:
         raise ClusterFailed(f"{context.node} is not online in the cluster")
     others = context.store.read(lambda db: known_guests(db, context.host_id))
     others = {*others, *given_up(context)}
-    fates = await read_recoveries(partial(run_on_node, context), view, context.node, others)
-    await context.fleet.change(partial(_record, context, fates, given_up(context), adds=adds))
-    return fates
+    recoveries = await read_recoveries(partial(run_on_node, context), view, context.node, others)
+    await context.fleet.change(partial(_record, context, recoveries, given_up(context), adds=adds))
+    return recoveries
 
 
 def _record(
-    context: Context, fates: Sequence[GuestRecovery], lost: frozenset[int], change: Change, *, adds: bool
+    context: Context, recoveries: Sequence[GuestRecovery], lost: frozenset[int], change: Change, *, adds: bool
 ) -> None:
-    """Unless the node has died, a guest that is whole and was not given up is off on purpose."""
+    """Update the host's task list from these recovery options. With `adds`, affected guests are added.
+
+    Unless the node has died, a guest that has all its disks and was not discarded is off on purpose.
+    """
     has_died = replace.current(change.db, context.host_id) is not None
-    for one in fates:
-        is_hit = has_died or one.guest.vmid in lost or not (one.guest.is_whole or one.guest.has_moved)
-        record(change, context.host_id, [one], adds=adds and is_hit)
+    for recovery in recoveries:
+        is_hit = (
+            has_died
+            or recovery.guest.vmid in lost
+            or not (recovery.guest.is_whole or recovery.guest.has_moved)
+        )
+        record(change, context.host_id, [recovery], adds=adds and is_hit)
 
 
 async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGuest], Volumes]:
+    """Return the node's guests, and the volumes on the storages of their disks. Raises `ClusterFailed`."""
     with trio.move_on_after(READ_SECONDS):
         guests, volumes = await remains.read_guests(context.run, context.node), {}
-        for storage in {one.storage for guest in guests for one in guest.disks} - {""}:
+        for storage in {disk.storage for guest in guests for disk in guest.disks} - {""}:
             with suppress(ClusterFailed):
                 volumes[storage] = await remains.read_volumes(context.run, storage)
         return guests, volumes
@@ -168,8 +207,8 @@ async def read_guests_and_volumes(context: Context) -> tuple[Sequence[StoredGues
 
 
 def missing_disks(guest: StoredGuest, volumes: Volumes) -> Sequence[Volume]:
-    """Devices and bind mounts are not looked for."""
-    return [one for one in guest.disks if one.storage and one.name not in volumes.get(one.storage, ())]
+    """Return the guest's disks that are not among the `volumes`. Devices and bind mounts are not checked."""
+    return [disk for disk in guest.disks if disk.storage and disk.name not in volumes.get(disk.storage, ())]
 
 
 RESTORE_GUESTS = Step(name="restore_guests", title="Check and restore its guests", do=_restore)

@@ -1,7 +1,7 @@
-"""Carries out the orders for the guests of a dead member: servers first, and the rest side by side.
+"""Carries out the orders for a dead node's guests: infrastructure guests first, and the rest concurrently.
 
-Each guest has its own task. It only waits for guests that come before it, and holds no turn meanwhile, so
-nothing can wait in a circle.
+Each guest has its own task. It only waits for guests that come before it, and holds no slot meanwhile, so
+there can be no deadlock.
 """
 
 from collections import defaultdict
@@ -30,55 +30,72 @@ from provd.store.guests import guest_progress
 from provd.system.priority_limiter import PriorityLimiter
 
 STARTS_AT_ONCE = 3
-"""On one member. Moves without a restore count too."""
+"""How many guests start on one node at a time. Moves without a restore count too."""
 
 
 async def carry_out(
     context: Context, orders: Iterable[GuestOrder], *, declared_off: bool = False
 ) -> list[str]:
-    """Returns a sentence for each order that has failed. Raises `ClusterFailed` if it cannot begin."""
+    """Move, restore and start guests as ordered, and return a sentence for each order that has failed.
+
+    It then cleans up after interrupted restores. Raises `ClusterFailed` if it cannot begin.
+    """
     problems = []
     if wanted := list(orders):
-        interrupted = {one.guest.vmid: one for one in await unfinished.read(context)}
-        looks = await GuestObserver.open(context, wanted)
+        interrupted = {move.guest.vmid: move for move in await unfinished.read(context)}
+        observer = await GuestObserver.open(context, wanted)
         jobs = {
-            order.vmid: Job(rank, order, GuestActions(context, looks, order, declared_off))
-            for rank, order in enumerate(in_order(wanted, looks.first.servers))
+            order.vmid: Job(rank, order, GuestActions(context, observer, order, declared_off))
+            for rank, order in enumerate(in_order(wanted, observer.first.servers))
         }
-        problems = await Schedule(context, looks, jobs, interrupted).run()
-    left = await unfinished.settle_all(context, waits_for={order.vmid for order in wanted})
-    return [*problems, left] if left else problems
+        problems = await Schedule(context, observer, jobs, interrupted).run()
+    unsettled = await unfinished.settle_all(context, waits_for={order.vmid for order in wanted})
+    return [*problems, unsettled] if unsettled else problems
 
 
 def in_order(orders: Sequence[GuestOrder], servers: Servers) -> Iterator[GuestOrder]:
-    """The servers by their roles, and then the others as they are. Each follows those that it needs."""
-    left = {one.vmid: one for one in orders}
+    """Yield the orders that start infrastructure guests, by their roles, and then the others as given.
+
+    Each order follows those that it needs.
+    """
+    pending = {order.vmid: order for order in orders}
 
     def with_needs(vmids: Iterable[int]) -> Iterator[GuestOrder]:
         for vmid in vmids:
-            if (order := left.pop(vmid, None)) is not None:
+            if (order := pending.pop(vmid, None)) is not None:
                 yield from with_needs(order.after)
                 yield order
 
     return with_needs(
-        [*(one.vmid for one in servers.all if one.vmid in left and left[one.vmid].starts), *left]
+        [
+            *(
+                server.vmid
+                for server in servers.all
+                if server.vmid in pending and pending[server.vmid].starts
+            ),
+            *pending,
+        ]
     )
 
 
 @define(eq=False)
 class Job:
+    """One guest's order in a schedule, with its rank and its outcome."""
+
     rank: int
     order: GuestOrder
     actions: GuestActions
     problem: str = ""
     tried: trio.Event = Factory(trio.Event)
-    """Its order was carried out, or has failed."""
+    """Set when its order was carried out, or has failed."""
     ended: trio.Event = Factory(trio.Event)
-    """The wait for its answer is over too."""
+    """Set when the wait for the guest's services to answer is over too."""
 
 
 @frozen(eq=False)
 class Schedule:
+    """Runs the orders of several guests concurrently, with limits per node, each after those it needs."""
+
     context: Context
     looks: GuestObserver
     jobs: Mapping[int, Job]
@@ -93,24 +110,30 @@ class Schedule:
     _began: float = Factory(trio.current_time)
 
     async def run(self) -> list[str]:
-        """A guest that was done before a restart of provd is left alone: its owner may have stopped it."""
+        """Run all jobs concurrently, and return a sentence for each one that has failed.
+
+        A guest that was done before a restart of provd is left alone: its owner may have stopped it.
+        """
         fleet, operation = self.context.fleet, self.context.operation.id
         before = fleet.store.read(lambda db: guest_progress.of(db, operation))
-        done = {one.vmid for one in before if one.stage is GuestStage.DONE} & self.jobs.keys()
+        done = {progress.vmid for progress in before if progress.stage is GuestStage.DONE} & self.jobs.keys()
         for vmid in done:
             self.jobs[vmid].tried.set()
             self.jobs[vmid].ended.set()
-        left = [job for vmid, job in self.jobs.items() if vmid not in done]
-        waiting = [GuestProgress(one.order.vmid, GuestStage.WAITING, one.order.target) for one in left]
+        pending = [job for vmid, job in self.jobs.items() if vmid not in done]
+        waiting = [GuestProgress(job.order.vmid, GuestStage.WAITING, job.order.target) for job in pending]
         await fleet.change(lambda change: guest_progress.put(change.db, operation, *waiting))
         async with trio.open_nursery() as nursery:
             # A restore that still runs has the first turn on its member.
-            for job in sorted(left, key=lambda one: one.order.vmid not in self.interrupted):
+            for job in sorted(pending, key=lambda job: job.order.vmid not in self.interrupted):
                 await nursery.start(self._run_job, job)
-        return [f"guest {job.order.vmid}: {job.problem}" for job in left if job.problem]
+        return [f"guest {job.order.vmid}: {job.problem}" for job in pending if job.problem]
 
     async def _run_job(self, job: Job, *, task_status: trio.TaskStatus[None]) -> None:
-        """A job that waits for no other one is in its queue before the next one begins."""
+        """Carry out one guest's order, record a failure in the job, and release the jobs that wait for it.
+
+        A job that waits for no other one is in its queue before the next one begins.
+        """
         task_status.started()
         try:
             await self._carry_out(job)
@@ -122,10 +145,11 @@ class Schedule:
         job.ended.set()
 
     async def _carry_out(self, job: Job) -> None:
+        """Wait for what the guest depends on, move or restore it, and start it if the order says so."""
         order, actions = job.order, job.actions
         node = order.target or self.context.node
         if (move := self.interrupted.get(order.vmid)) is not None:
-            async with self._restore_turn(job, move.target):
+            async with self._restore_slot(job, move.target):
                 await actions.show(
                     GuestStage.RESTORING, move.target, "waiting for the end of its earlier restore"
                 )
@@ -133,28 +157,28 @@ class Schedule:
         await self._wait_for_ha(job)
         await self._wait_for_data(job, node)
         may_restore = await self._may_restore(job)
-        async with self._restore_turn(job, node) if may_restore else self._starts[node].take(job.rank):
-            look = await actions.bring()
-        if not order.starts or look.found.guest.is_template:
+        async with self._restore_slot(job, node) if may_restore else self._starts[node].take(job.rank):
+            observed = await actions.bring()
+        if not order.starts or observed.found.guest.is_template:
             if order.target:
                 await actions.take_off_the_list()
-            await actions.show(GuestStage.DONE, look.stored.node, NOT_STARTED)
+            await actions.show(GuestStage.DONE, observed.stored.node, NOT_STARTED)
             return
-        for server in self._earlier(job, (one for one in self._servers.all if one.role in NETWORK)):
+        for server in self._earlier(job, (server for server in self._servers.all if server.role in NETWORK)):
             await self._wait(job, self.jobs[server.vmid].ended, str(server))
-        async with self._starts[look.stored.node].take(job.rank):
-            node = await actions.start(look)
+        async with self._starts[observed.stored.node].take(job.rank):
+            node = await actions.start(observed)
         job.tried.set()
         await actions.show(GuestStage.DONE, node, await self._wait_for_own_answer(job, node))
 
     @asynccontextmanager
-    async def _restore_turn(self, job: Job, node: str) -> AsyncIterator[None]:
+    async def _restore_slot(self, job: Job, node: str) -> AsyncIterator[None]:
         """Let the node restore only this guest, until the block ends or the restore stalls."""
         vmid, run = job.order.vmid, partial(run_on_node, self.context, node)
         title = f"the restore of guest {vmid} on {node}"
-        async with AsyncExitStack() as turn:
-            await turn.enter_async_context(self._restores[node].take(job.rank))
-            async with reporting_stall(self.context, run, restore_probe(vmid), title, turn.aclose):
+        async with AsyncExitStack() as slot:
+            await slot.enter_async_context(self._restores[node].take(job.rank))
+            async with reporting_stall(self.context, run, restore_probe(vmid), title, slot.aclose):
                 yield
 
     @property
@@ -162,12 +186,16 @@ class Schedule:
         return self.looks.first.servers
 
     async def _may_restore(self, job: Job) -> bool:
-        """A guest whose restore has ended meanwhile must not wait for the next one."""
+        """Whether the job still has to restore its guest, and so needs the node's only restore slot.
+
+        A guest whose restore has ended meanwhile must not wait for the next one.
+        """
         if job.order.vmid in self.interrupted and (await self.looks.at(job.order)).found.guest.is_whole:
             return False
         return job.order.action is GuestAction.RESTORE
 
     async def _wait_for_ha(self, job: Job) -> None:
+        """In a rescue, wait until HA has recovered the guest from the dead node, if it is going to."""
         vmid, node = job.order.vmid, self.context.node
         if job.order.target and ha.will_recover(self.looks.first.view.service(vmid), node):
             await job.actions.show(GuestStage.WAITING, detail=f"waiting until HA has fenced {node}")
@@ -175,7 +203,11 @@ class Schedule:
                 await ha.wait_for_recovery(self.context, vmid, self._began + ha.RECOVERY_SECONDS)
 
     async def _wait_for_data(self, job: Job, node: str) -> None:
-        """Only the guests in `after` can stop it. Without another server, its own look decides."""
+        """Wait until the earlier guests that serve this guest's disks or backup have started and answer.
+
+        Only a failure of a guest in the order's `after` raises `ClusterFailed`. If another one fails, the
+        later check of the guest's own volumes decides.
+        """
         after, used = job.order.after, list(self._used_servers(job.order, node))
         for vmid in after:
             if (other := self.jobs.get(vmid)) is not None and other.rank < job.rank:
@@ -188,60 +220,76 @@ class Schedule:
         coming = self._earlier(job, used)
         for server in coming:
             await self._wait(job, self.jobs[server.vmid].tried, str(server))
-        started = {*after, *(one.vmid for one in coming if not self.jobs[one.vmid].problem)}
-        asked = [one for one in used if one.vmid in started and one.role in HOLD_DATA]
+        started = {*after, *(server.vmid for server in coming if not self.jobs[server.vmid].problem)}
+        asked = [server for server in used if server.vmid in started and server.role in HOLD_DATA]
         silences = dict(zip(asked, await self._wait_for_answers(job, node, asked), strict=True))
         for vmid in after:
-            if (reasons := [why for one, why in silences.items() if one.vmid == vmid]) and all(reasons):
+            if (reasons := [why for server, why in silences.items() if server.vmid == vmid]) and all(reasons):
                 raise ClusterFailed(reasons[0])
 
     def _used_servers(self, order: GuestOrder, node: str) -> Iterator[Server]:
-        """Those behind its disks, its bind mounts and its backup."""
+        """Yield the guests that serve this guest's disks, bind mounts or backup."""
         guest, defined = self.looks.guests.get(order.vmid), self.looks.first.storages
         names = [order.backup]
         if guest is not None:
             config = guest.config.without(order.without)
-            names += [*(one.name for one in config.volumes()), *config.needs(0).snippets]
-        storages = {*order.storages.values(), *(one.partition(":")[0] for one in names)}
+            names += [*(volume.name for volume in config.volumes()), *config.needs(0).snippets]
+        storages = {*order.storages.values(), *(name.partition(":")[0] for name in names)}
         if order.action is GuestAction.RESTORE and not order.backup:
-            storages |= {one.storage for one in defined.values() if "backup" in one.content.split(",")}
+            storages |= {
+                storage.storage for storage in defined.values() if "backup" in storage.content.split(",")
+            }
         for storage in sorted(storages & defined.keys()):
             if defined[storage].is_on(node):
                 yield from (*self._servers.on_the_way_to(storage), *self._servers.of_storage(storage, node))
-        for path in (one for one in names if one.startswith("/")):
+        for path in (name for name in names if name.startswith("/")):
             yield from self._servers.of_path(path, node)
 
     def _earlier(self, job: Job, servers: Iterable[Server]) -> list[Server]:
-        """Those that this schedule starts before `job`."""
-        pairs = ((one, self.jobs.get(one.vmid)) for one in servers)
-        return [one for one, its in pairs if its is not None and its.rank < job.rank and its.order.starts]
+        """Return those of the infrastructure guests that this schedule starts before `job`."""
+        pairs = ((server, self.jobs.get(server.vmid)) for server in servers)
+        return [
+            server
+            for server, other in pairs
+            if other is not None and other.rank < job.rank and other.order.starts
+        ]
 
     async def _wait(self, job: Job, event: trio.Event, name: str) -> None:
+        """Wait for the event, and show meanwhile that the guest waits for `name`."""
         if not event.is_set():
             await job.actions.show(GuestStage.WAITING, detail=f"waiting for {name}")
             await event.wait()
 
     async def _wait_for_own_answer(self, job: Job, node: str) -> str:
-        """Returns why it is silent. That is no failure, because a firewall may drop the question."""
-        elsewhere = {one.storage for one in self.looks.first.storages.values() if not one.is_on(node)}
+        """Wait until the services of a started infrastructure guest answer, and return why any does not.
+
+        No answer is no failure, because a firewall may drop the probe.
+        """
+        elsewhere = {
+            storage.storage for storage in self.looks.first.storages.values() if not storage.is_on(node)
+        }
         roles = [
-            one
-            for one in self._servers.of_guest(job.order.vmid)
-            if one.storage not in elsewhere and (not one.path or self._servers.of_path(one.path, node))
+            server
+            for server in self._servers.of_guest(job.order.vmid)
+            if server.storage not in elsewhere
+            and (not server.path or self._servers.of_path(server.path, node))
         ]
         return "; ".join(filter(None, await self._wait_for_answers(job, node, roles)))
 
     async def _wait_for_answers(self, job: Job, node: str, servers: Sequence[Server]) -> list[str]:
-        """Returns for each why it is silent."""
+        """Wait until these servers answer the node, and return for each why it does not, or ""."""
         if not servers:
             return []
         await job.actions.show(GuestStage.WAITING, node, f"waiting until {servers[0]} answers")
-        silences = await each(partial(self._silence, node), servers)
+        silences = await each(partial(self._why_no_answer, node), servers)
         await job.actions.show(GuestStage.WAITING, node)
         return silences
 
-    async def _silence(self, node: str, server: Server) -> str:
-        """All guests on a member share one wait."""
+    async def _why_no_answer(self, node: str, server: Server) -> str:
+        """Wait until a server answers the node, and return why it does not, or an empty string.
+
+        All guests on a node share one wait, and its result.
+        """
         async with self._asking[node, server]:
             if (node, server) not in self._silences:
                 silence = await wait_until_answers(partial(run_on_node, self.context, node), server)

@@ -1,4 +1,4 @@
-"""Keeps the list of a host's guests that need something in step with the cluster."""
+"""Keeps a host's task list, the guests that still need action, in sync with the cluster."""
 
 from collections.abc import Collection, Sequence
 from functools import partial
@@ -23,34 +23,46 @@ from provd.store.host_os import config_backup
 
 
 def record(
-    change: Change, host_id: HostId, fates: Sequence[GuestRecovery], *, adds: bool, provisional: bool = False
+    change: Change,
+    host_id: HostId,
+    recoveries: Sequence[GuestRecovery],
+    *,
+    adds: bool,
+    provisional: bool = False,
 ) -> None:
-    """Without `adds`, only guests that are on the list count."""
-    for found in fates:
-        vmid = found.guest.vmid
+    """Update a host's task list from these recovery options, and remove the guests that need nothing more.
+
+    Without `adds`, only guests that are already on the list count.
+    """
+    for recovery in recoveries:
+        vmid = recovery.guest.vmid
         task = next(iter(guest_orders.of(change.db, host_id, vmid)), None)
         if task is not None and not provisional:
             task = evolve(task, is_provisional=False)
-        is_placeholder = found.guest.is_unfinished and not found.guest.volumes
-        if not is_open(found, task):
+        is_placeholder = recovery.guest.is_unfinished and not recovery.guest.volumes
+        if not is_open(recovery, task):
             guest_orders.remove(change.db, host_id, vmid)
         elif (task is None and adds) or (task is not None and not is_placeholder):
-            guest_orders.put(change.db, host_id, vmid, finding_of(found), change.at, provisional=provisional)
+            guest_orders.put(
+                change.db, host_id, vmid, finding_of(recovery), change.at, provisional=provisional
+            )
 
 
 def known_guests(db: Db, host_id: HostId) -> Collection[int]:
-    """Those on the list, and those that the host had at its last snapshot."""
-    snapshot = config_backup.pinned(db, host_id) or config_backup.latest(db, host_id)
-    return {*(one.vmid for one in guest_orders.of(db, host_id)), *(snapshot.facts.guests if snapshot else ())}
+    """Return the guest IDs on the host's task list, and in its pinned or latest configuration backup."""
+    backup = config_backup.pinned(db, host_id) or config_backup.latest(db, host_id)
+    return {*(task.vmid for task in guest_orders.of(db, host_id)), *(backup.facts.guests if backup else ())}
 
 
 @frozen(eq=False)
 class TaskList:
+    """The list of a host's guests that still need action after its node has died or was rebuilt."""
+
     fleet: Fleet
     old_system: SystemReader
 
     async def refresh(self, host_id: HostId, *, adds: bool) -> None:
-        """With `adds`, the guests of a member that is offline get on the list.
+        """Update the host's task list from the cluster. With `adds`, an offline node's guests are added.
 
         Raises `ClusterFailed`, and `Conflict` during an operation.
         """
@@ -63,15 +75,15 @@ class TaskList:
         except ClusterFailed as exc:
             last_node = f"If no node is left, `provd host replace {host.hostname} --dry-run` lists its guests"
             raise ClusterFailed(f"{str(exc).removesuffix('.')}. {last_node}") from exc
-        member = view.cluster.node(host.hostname) if view.cluster is not None else None
-        is_offline = member is None or not member.online
-        fates: Sequence[GuestRecovery] = ()
+        node = view.cluster.node(host.hostname) if view.cluster is not None else None
+        is_offline = node is None or not node.online
+        recoveries: Sequence[GuestRecovery] = ()
         if is_offline or read(lambda db: guest_orders.of(db, host_id)):
-            dead = await dead_node(self.old_system, host, member) if is_offline else DeadNode()
-            fates = await read_recoveries(
+            dead = await dead_node(self.old_system, host, node) if is_offline else DeadNode()
+            recoveries = await read_recoveries(
                 partial(run_on, self.old_system.admin),
                 view,
-                member.name if member is not None else node_name(host, dead.settings),
+                node.name if node is not None else node_name(host, dead.settings),
                 read(lambda db: known_guests(db, host_id)),
                 dead=dead,
             )
@@ -80,12 +92,12 @@ class TaskList:
             if _last_operation(change.db, host) != last:
                 raise Conflict(f"an operation has changed {host.hostname} meanwhile")
             guest_orders.drop_settled(change.db, view.guests, view.at)
-            record(change, host_id, fates, adds=adds and is_offline, provisional=True)
+            record(change, host_id, recoveries, adds=adds and is_offline, provisional=True)
 
         await self.fleet.change(write)
 
     async def dismiss(self, host_id: HostId, vmid: int, by: str) -> None:
-        """Raises `Conflict` and `NotFound`."""
+        """Remove a guest from the host's task list, and log who did. Raises `Conflict` and `NotFound`."""
 
         def write(change: Change) -> None:
             host = hosts.get(change.db, host_id)
@@ -99,7 +111,10 @@ class TaskList:
 
 
 def _last_operation(db: Db, host: Host) -> list[int]:
-    """Raises `Conflict` if it still runs."""
+    """Return a list with the ID of the host's latest operation, if any.
+
+    Raises `Conflict` if the host is busy.
+    """
     if busy := operations.busy(db, host):
         raise Conflict(busy)
-    return [one.id for one in operations.latest(db, 1, host_id=host.id)]
+    return [operation.id for operation in operations.latest(db, 1, host_id=host.id)]

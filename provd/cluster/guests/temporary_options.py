@@ -35,7 +35,7 @@ UNDO = BackgroundJob(
 
 
 async def record(context: OperationContext, vmid: int, options: Sequence[TemporaryOption]) -> None:
-    """Save the undo. Call it before the command that sets the options."""
+    """Record temporary options of a guest, so that they can be undone. Call it before they are set."""
     if options:
         await context.fleet.change(
             lambda change: temporary_options.add(change.db, context.host_id, vmid, options)
@@ -62,7 +62,10 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
 async def _undo_in(
     admin: ClusterAdmin, guest: remains.StoredGuest, options: Sequence[TemporaryOption]
 ) -> list[tuple[str, str]]:
-    """Return the lines of the configuration that it has changed."""
+    """Undo the temporary options in the guest's configuration, and return the lines that have changed.
+
+    Raises `ClusterFailed` if the guest is locked on an online node.
+    """
     settings = dict(guest.config.settings)
     for option in (option for option in options if option.key in settings):
         settings[option.key] = option.undone_in(settings[option.key])

@@ -14,7 +14,7 @@ from provd.proxmox.ssh.shell import shell
 POLL_SECONDS = 60.0
 STALLED_SECONDS = 900.0
 IDLE_BYTES = 16 << 20
-"""A task that hangs still polls QEMU or its server, which moves less than this in `STALLED_SECONDS`."""
+"""The most bytes that a hanging task moves in `STALLED_SECONDS`. It still polls QEMU or its server."""
 
 _SCRIPT = files(__package__).joinpath("transfer_progress.sh").read_text()
 
@@ -22,6 +22,7 @@ BACKUP_PROBE = shell(_SCRIPT, "/run/provd-backup/lock", "/run/provd-backup")
 
 
 def restore_probe(vmid: int) -> str:
+    """Return the command that prints the progress of this guest's restore, for `read_progress`."""
     return shell(_SCRIPT, f"/var/lock/provd-guest-{vmid}", f"/var/lib/provd-restore/{vmid}")
 
 
@@ -31,13 +32,14 @@ class Progress:
     log_bytes: int = 0
 
     def differs_from(self, earlier: "Progress") -> bool:
+        """Whether the log has changed since `earlier`, or more than `IDLE_BYTES` have moved."""
         return self.log_bytes != earlier.log_bytes or abs(self.moved_bytes - earlier.moved_bytes) > IDLE_BYTES
 
 
 async def read_progress(run: Run, probe: str) -> Progress | None:
     """Return how far the transfer is, or None if it does not run. Raises `ClusterFailed` and `SshFailed`."""
-    found = re.search(r"(?m)^progress ([0-9]{1,20}) ([0-9]{1,20})$", await output_of(run, probe))
-    return Progress(int(found[1]), int(found[2])) if found else None
+    match = re.search(r"(?m)^progress ([0-9]{1,20}) ([0-9]{1,20})$", await output_of(run, probe))
+    return Progress(int(match[1]), int(match[2])) if match else None
 
 
 async def wait_until_stalled(run: Run, probe: str) -> None:

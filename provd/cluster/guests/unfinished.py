@@ -1,4 +1,4 @@
-"""Returns a guest to the node with its old disks if its restore on another member has not succeeded."""
+"""Returns a guest to the node with its old disks if its restore on another node has not succeeded."""
 
 from collections.abc import Collection, Sequence
 from contextlib import suppress
@@ -27,7 +27,7 @@ UNDO_SECONDS = 10.0
 
 
 async def announce(context: Context) -> None:
-    """Before a guest moves for a restore."""
+    """Record the cleanup after a rescue as an unfinished step. Call it before a guest moves for a restore."""
     name = context.host.hostname
     await context.mark_unfinished(
         SETTLE_RESCUE.name,
@@ -37,11 +37,15 @@ async def announce(context: Context) -> None:
 
 
 async def read(context: Context) -> Sequence[UnfinishedMove]:
+    """Return the unfinished moves of the guests that have left the operation's node for a restore."""
     return await move_config.read_unfinished(context.services.admin.run, context.node)
 
 
 async def settle(context: Context, move: UnfinishedMove) -> None:
-    """It waits for a restore that still runs. Raises `ClusterFailed` and `SshFailed`."""
+    """Clean up after a guest's move for a restore, and move it back to its old node if it was not restored.
+
+    It waits for a restore that still runs. Raises `ClusterFailed` and `SshFailed`.
+    """
     admin, vmid = context.services.admin, move.guest.vmid
     cluster = await admin.cluster(None)
     if not cluster.quorate:
@@ -50,13 +54,15 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
         )
     target = cluster.node(move.target)
     if is_online := target is not None and target.online:
-        said = await output_of(partial(run_on_node, context, move.target), move_config.settle_command(move))
+        output = await output_of(partial(run_on_node, context, move.target), move_config.settle_command(move))
     else:
-        said = await output_of(admin.run, move_config.take_back_command(move))
-    await report_notes(context, vmid, left_volumes(said))
-    if said.endswith("returned\n"):
-        await context.fleet.change(lambda it: guest_orders.set_came_without(it.db, context.host_id, vmid, ()))
-        await context.fleet.change(lambda it: forget_move(it.db, context.host_id, move.guest))
+        output = await output_of(admin.run, move_config.take_back_command(move))
+    await report_notes(context, vmid, left_volumes(output))
+    if output.endswith("returned\n"):
+        await context.fleet.change(
+            lambda change: guest_orders.set_came_without(change.db, context.host_id, vmid, ())
+        )
+        await context.fleet.change(lambda change: forget_move(change.db, context.host_id, move.guest))
         message = f"guest {vmid} was not restored on {move.target}, so it is back on {context.node}"
         if not is_online:
             message += f". {move.target} is offline, so half written volumes of it may stay on its storages"
@@ -64,6 +70,7 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
 
 
 async def report_notes(context: Context, vmid: int, notes: Sequence[str]) -> None:
+    """Log each note about a guest's restore as a warning of the operation."""
     for note in notes:
         await context.report(Event.GUEST_WITHOUT_DISKS, f"guest {vmid}: {note}", Level.WARNING)
 
@@ -97,23 +104,24 @@ async def settle_all(context: Context, *, waits_for: Collection[int] | None = No
     if not context.has_unfinished(SETTLE_RESCUE.name):
         return ""
     try:
-        left = "; ".join(filter(None, await each(attempt, await read(context))))
+        failures = "; ".join(filter(None, await each(attempt, await read(context))))
     except (ClusterFailed, SshFailed) as exc:
         return f"provd could not look for unfinished restores: {exc}"
-    if not left and not running:
+    if not failures and not running:
         await context.resolve(SETTLE_RESCUE.name)
-    return left
+    return failures
 
 
 async def _repair(context: Context) -> None:
-    if left := await settle_all(context, waits_for=()):
-        raise Incomplete(left)
+    """Clean up after interrupted restores. Raises `Incomplete` if that fails, or if a restore still runs."""
+    if failures := await settle_all(context, waits_for=()):
+        raise Incomplete(failures)
     if context.has_unfinished(SETTLE_RESCUE.name):
         raise Incomplete("a restore still runs. Wait for its end or stop its task, and repair the host again")
 
 
 async def _undo(context: Context) -> None:
-    """The leftover tells what remains."""
+    """Clean up after restores for at most `UNDO_SECONDS`. The unfinished step tells what remains."""
     with trio.move_on_after(UNDO_SECONDS):
         await settle_all(context)
 

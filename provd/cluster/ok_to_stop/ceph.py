@@ -19,14 +19,18 @@ REMOVE_FIRST = (
 
 
 def runs_ceph(facts: StopFacts) -> bool:
-    """Whether the member itself or the cluster says so."""
-    survey, member = facts.node_survey, facts.member
-    is_listed = survey is not None and member is not None and survey.runs_ceph(member)
+    """Whether the node runs Ceph, according to the node itself or to the cluster."""
+    survey, node = facts.node_survey, facts.member
+    is_listed = survey is not None and node is not None and survey.runs_ceph(node)
     return is_listed or (isinstance(facts.view, NodeView) and facts.view.runs_ceph)
 
 
 async def ask_ceph(run: Run, stop_request: StopRequest, facts: StopFacts) -> CephAnswer:
-    """While their services still run, Ceph would agree to stop each of two nodes, but not both."""
+    """Ask Ceph whether it can do without this node and all others that may be off, and whether it is healthy.
+
+    While their services still run, Ceph would agree to stop each of two nodes, but not both. The final check
+    does not ask for its health.
+    """
     others = facts.others_off | facts.others_away
     try:
         services = await scripts.services_on(run, others) if others else ()
@@ -42,21 +46,27 @@ async def ask_ceph(run: Run, stop_request: StopRequest, facts: StopFacts) -> Cep
 
 
 def objection(facts: StopFacts, answer: CephAnswer) -> str:
+    """Return the sentence that says why Ceph has not agreed to do without the absent nodes."""
     return f"Ceph has not confirmed that it can do without {_absent(facts)}: {answer.objection}."
 
 
 def _absent(facts: StopFacts) -> str:
+    """Return the names of this node and of all others that may be off, as one phrase."""
     return listed([facts.name, *sorted(facts.others_off | facts.others_away)])
 
 
 def ceph(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    survey, member, name = facts.node_survey, facts.member, facts.name
-    if survey is None or member is None or facts.is_only_struck_out(stop_request):
+    """Check whether Ceph can do without the node.
+
+    None if the node does not run Ceph, or it does not matter.
+    """
+    survey, node, name = facts.node_survey, facts.member, facts.name
+    if survey is None or node is None or facts.is_only_struck_out(stop_request):
         return None
     # A rebuild has its own check `ceph`, for the OSDs on its disks.
     title = "ceph redundancy" if stop_request.purpose is Purpose.REBUILD else "ceph"
     if not runs_ceph(facts):
-        reason = "" if isinstance(facts.view, NodeView) else survey.why_ceph_is_unknown(member)
+        reason = "" if isinstance(facts.view, NodeView) else survey.why_ceph_is_unknown(node)
         if not reason or stop_request.purpose is Purpose.REBUILD:
             return None
         return unknown(

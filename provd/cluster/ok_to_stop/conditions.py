@@ -1,4 +1,4 @@
-"""The one list of conditions for every kind: in a dry run, at the start and at the last look."""
+"""The conditions for stopping a node for any purpose: in a dry run, at the start and in the final check."""
 
 from collections.abc import Callable, Sequence
 
@@ -11,7 +11,7 @@ from provd.domain.checks import Check, Result
 from provd.domain.operations import Safeguards
 
 Condition = Callable[[StopRequest, StopFacts], Check | None]
-"""It is pure. None: it does not apply, or has nothing to say."""
+"""A pure function that checks one condition. It returns None if it does not apply, or has nothing to say."""
 
 CONDITIONS: tuple[Condition, ...] = (
     quorum.maintenance,
@@ -37,25 +37,35 @@ VOTES = ("quorum", "qdevice")
 
 
 def check(stop_request: StopRequest, facts: StopFacts) -> list[Check]:
-    """Only a rebuild can be forced."""
-    found = [one for condition in CONDITIONS if (one := condition(stop_request, facts)) is not None]
+    """Evaluate all conditions for stopping the node, and return their checks.
+
+    Only a rebuild can be forced. For a maintenance, a lack of votes is only a warning.
+    """
+    checks = [check for condition in CONDITIONS if (check := condition(stop_request, facts)) is not None]
     if stop_request.purpose is Purpose.MAINTENANCE:
-        found = [_keep_on(one) if one.name in VOTES and (one.blocks or one.waits) else one for one in found]
+        checks = [
+            _keep_on(check) if check.name in VOTES and (check.blocks or check.waits) else check
+            for check in checks
+        ]
     return (
-        found if stop_request.purpose is Purpose.REBUILD else [evolve(one, final=one.blocks) for one in found]
+        checks
+        if stop_request.purpose is Purpose.REBUILD
+        else [evolve(check, final=check.blocks) for check in checks]
     )
 
 
 def obstacles(checks: Sequence[Check], safeguards: Safeguards) -> list[Check]:
-    """Those for which a running operation waits."""
-    return [one for one in checks if (one.blocks or one.waits) and not is_overridden(one, safeguards)]
+    """Return the checks that hold an operation back: those that block or wait, and are not overridden."""
+    return [
+        check for check in checks if (check.blocks or check.waits) and not is_overridden(check, safeguards)
+    ]
 
 
 def is_overridden(check: Check, safeguards: Safeguards) -> bool:
-    """Whoever has accepted a finding has not accepted a failed read, nor the other way round.
+    """Whether the operator's override at the start of the operation covers this check as it is now.
 
-    The conditions leave out the guests that the operator has given up, so a finding that still names one is
-    about another.
+    Whoever has accepted a finding has not accepted a failed read, nor the other way round. The conditions
+    leave out the guests that the operator has discarded, so a finding that still names one is about another.
     """
     if check.name not in safeguards.overridden or check.final or check.waits:
         return False
@@ -67,13 +77,16 @@ def is_overridden(check: Check, safeguards: Safeguards) -> bool:
 
 
 def explained(check: Check) -> str:
-    """For a place without a list of checks."""
+    """Return a check's message, evidence and advice as one text, for a place without a list of checks."""
     is_said = check.evidence in check.message
     message = check.message if is_said else f"{check.message.removesuffix('.')} ({check.evidence})."
     return f"{message} {check.advice}".rstrip()
 
 
-def _keep_on(one: Check) -> Check:
-    """A maintenance costs no vote until an operator switches the node off."""
-    advice = f"{one.advice} Until then, keep it on.".lstrip()
-    return evolve(one, result=Result.WARNING, advice=advice, final=False, waits=False)
+def _keep_on(check: Check) -> Check:
+    """Turn a failed check of votes into a warning that advises to keep the node on.
+
+    A maintenance costs no vote until an operator switches the node off.
+    """
+    advice = f"{check.advice} Until then, keep it on.".lstrip()
+    return evolve(check, result=Result.WARNING, advice=advice, final=False, waits=False)

@@ -28,16 +28,16 @@ from provd.proxmox.read.services import of_storages
 
 @frozen(kw_only=True)
 class Place:
-    """The default is a place that does not depend on the node."""
+    """How a storage, volume or path depends on the node that stops. By default, it does not."""
 
     on_node: bool = False
-    """The node has it, or serves it."""
+    """Whether the node has it, or serves it."""
     is_kept: bool = False
-    """It is on the node, and known to be on no disk that is erased."""
+    """Whether it is on the node, and known to be on no disk that is erased."""
     guest: Guest | None = None
-    """This guest of the node serves it."""
+    """The guest of the node that serves it."""
     unknown_server: str = ""
-    """This file server may be the node or one of its guests."""
+    """Its file server, if that may be the node or one of its guests."""
 
 
 @frozen(kw_only=True)
@@ -51,64 +51,80 @@ class Use:
     storage: str = ""
     place: Place
     stays_behind: bool
-    """A migration moves the guest without it."""
+    """Whether a migration moves the guest without it."""
     is_data: bool
     is_open: bool
-    """The guest runs and uses it."""
+    """Whether the guest runs and uses it."""
     is_linked: bool = False
-    """Its path leads through a symbolic link."""
+    """Whether its path leads through a symbolic link."""
 
 
 @frozen(slots=False)
 class Places:
+    """Works out how storages, volumes and paths depend on the node that stops."""
+
     stop_request: StopRequest
     facts: StopFacts
 
     @cached_property
     def configs(self) -> Mapping[int, GuestConfig]:
+        """The configurations of the cluster's guests by ID. Empty if they were not read."""
         return self.facts.configs if isinstance(self.facts.configs, Mapping) else {}
 
     @cached_property
     def storages(self) -> Mapping[str, Storage]:
+        """The storages of the cluster by ID. Empty if they were not read."""
         survey = self.facts.node_survey
-        return {one.id: one for one in survey.storages or ()} if survey is not None else {}
+        return {storage.id: storage for storage in survey.storages or ()} if survey is not None else {}
 
     @cached_property
     def servers(self) -> Servers:
+        """The infrastructure guests of the cluster."""
         return self.facts.servers()
 
     @cached_property
     def present_servers(self) -> Servers:
-        """Also those that are newer than the record."""
+        """The infrastructure guests, also for storages and services that are newer than the record."""
         services = [*self.facts.own_services(), *of_storages(self.storages.values())]
         return self.servers.seeing(services=map(self._layout.resolve, services))
 
     @property
     def backup_storages(self) -> list[Storage]:
-        """Those that the node can use."""
-        enabled = (one for one in self.storages.values() if "backup" in one.content and not one.disabled)
-        return [one for one in enabled if one.is_on(self.facts.name)]
+        """The enabled backup storages that the node can use."""
+        enabled = (
+            storage
+            for storage in self.storages.values()
+            if "backup" in storage.content and not storage.disabled
+        )
+        return [storage for storage in enabled if storage.is_on(self.facts.name)]
 
     def questions(self, guests: Collection[Guest]) -> list[str]:
-        """The paths that a node is asked for, to place all that these guests use."""
-        # Their file server may be off by now, and the last look compares their configurations instead.
+        """Return the paths that a node has to resolve, so that all that these guests use can be located."""
+        # Their file server may be off by now, and the final check compares their configurations instead.
         off = self.stop_request.backed_up_guests or () if self.stop_request.is_due else ()
         configs = [
-            self.configs[one.vmid] for one in guests if one.vmid in self.configs and one.vmid not in off
+            self.configs[guest.vmid]
+            for guest in guests
+            if guest.vmid in self.configs and guest.vmid not in off
         ]
         paths = {self._path(volume) for config in configs for volume in config.all_volumes()}
-        paths |= {one.path for config in configs for one in config.paths() if not one.is_common}
+        paths |= {mount.path for config in configs for mount in config.paths() if not mount.is_common}
         return sorted(paths - {""})
 
     def server_questions(self) -> list[str]:
-        """The names and exports that the node itself is asked for."""
-        served = [one for one in self.storages.values() if one.server]
-        names = {f"host:{one.server}" for one in served if not canonical_ip(one.server)}
+        """Return the file servers' names and exports, and the backup paths, for the node to resolve."""
+        served = [storage for storage in self.storages.values() if storage.server]
+        names = {f"host:{storage.server}" for storage in served if not canonical_ip(storage.server)}
         if self.stop_request.sit_out is not None and self.stop_request.backed_up_guests is None:
-            names |= {one.path_of(backups_in(one.id)) for one in self.backup_storages if one.is_directory}
-        return sorted((names | {one.export for one in served}) - {""})
+            names |= {
+                storage.path_of(backups_in(storage.id))
+                for storage in self.backup_storages
+                if storage.is_directory
+            }
+        return sorted((names | {storage.export for storage in served}) - {""})
 
     def uses(self, guest: Guest) -> Iterator[Use]:
+        """Yield each disk, directory and device of the guest, with how it depends on the node that stops."""
         if (config := self.configs.get(guest.vmid)) is None:
             return
         runs, current = guest.status != "stopped", set(config.volumes())
@@ -134,49 +150,53 @@ class Places:
                 is_open=runs and volume in current and not volume.key.startswith(("unused", "vmstate")),
                 is_linked=is_linked(self._path(volume)),
             )
-        for one in config.paths():
-            if not one.is_common and not (one.optional and view and one.path not in view.existing):
-                real = view.paths.get(one.path, one.path) if view else one.path
+        for mount in config.paths():
+            if not mount.is_common and not (mount.optional and view and mount.path not in view.existing):
+                real = view.paths.get(mount.path, mount.path) if view else mount.path
                 yield Use(
                     guest=guest,
-                    key=one.key,
-                    name=real if one.is_mapped else one.path,
-                    place=self._place(locate_path(one.path, guest.node, self._layout)),
+                    key=mount.key,
+                    name=real if mount.is_mapped else mount.path,
+                    place=self._place(locate_path(mount.path, guest.node, self._layout)),
                     stays_behind=True,
                     is_data=holds_data(real),
-                    is_open=runs and not (one.is_mapped and is_here),
-                    is_linked=is_linked(one.path),
+                    is_open=runs and not (mount.is_mapped and is_here),
+                    is_linked=is_linked(mount.path),
                 )
 
     def is_lost(self, place: Place) -> bool:
-        """Whether the cluster loses what is there for good."""
+        """Whether the data in this place is lost for good: the node is removed or its disk is erased."""
         is_removed = self.stop_request.purpose is Purpose.REMOVAL
         return place.on_node and (is_removed or (self.stop_request.erases and not place.is_kept))
 
     def of_server(self, storage: Storage, seen_from: str) -> Place:
-        """For a storage on a file server, or on top of such a storage."""
+        """Return how a storage on a file server, or on top of such a one, depends on the node that stops."""
         return self._place(locate_server(storage, seen_from, self._layout))
 
     def of_backups(self, storage: Storage) -> Place:
-        """For the backups that the node writes to a storage."""
+        """Return how the backups that the node writes to this storage depend on the node."""
         return self.of_own_volume(backups_in(storage.id))
 
     def of_own_volume(self, name: str) -> Place:
-        """For a volume on the node that no guest has, or for a whole storage."""
+        """Return how a volume on the node that no guest has, or a whole storage, depends on the node."""
         return self._place(locate(name, self.facts.name, self._layout))
 
     def of_address(self, address: str, role: Role | None) -> Place:
-        """For a machine to which the other nodes connect."""
+        """Return a place that tells whether this address belongs to the node, or to one of its guests."""
         return self._place(locate_service(Service(role=role, host=address), "", "", self._layout))
 
     def _path(self, volume: Volume) -> str:
-        """Empty: it is no file, or on a storage with a file server."""
+        """Return the volume's path on a node.
+
+        Empty if it is no file, or is on a storage with a file server.
+        """
         storage = self.storages.get(volume.storage)
         if storage is None:
             return volume.name if volume.name.startswith("/") else ""
         return storage.path_of(volume.name) if storage.is_directory else ""
 
     def _of_volume(self, volume: Volume, storage: Storage | None, node: str) -> Place:
+        """Return how a volume of a guest on `node` depends on the node that stops."""
         path, own, ours = self._path(volume), self._view(node), self._view(self.facts.name)
         # A migration that trusted the claim `shared` has left the file behind.
         is_only_here = ours and path in ours.existing and not (own and path in own.existing)
@@ -186,6 +206,7 @@ class Places:
         return self._place(evolve(location, may_be_shared=True) if is_marked_device else location)
 
     def _place(self, location: Location) -> Place:
+        """Classify a location: on the node that stops, served by one of its guests, or independent."""
         serving = [guest for guest in self.facts.guests if guest.vmid in location.guests]
         if serving and not (location.node and location.is_exported_by(self.facts.name)):
             return Place(guest=serving[0])
@@ -203,15 +224,16 @@ class Places:
 
     @cached_property
     def _layout(self) -> ClusterLayout:
+        """The cluster's storages, with the addresses and mounts of each node and the disks of this one."""
         cluster, nodes = self.facts.cluster, {}
         unread = ClusterLayout(storages=self.storages, servers=self.servers)
-        members = cluster.nodes if cluster is not None else ()
-        for member in sorted(members, key=lambda member: not self.facts.is_this_host(member.name)):
-            view = self._view(member.name) or unread.of(member.name)
-            nodes[member.name.lower()] = evolve(
+        listed = cluster.nodes if cluster is not None else ()
+        for node in sorted(listed, key=lambda node: not self.facts.is_this_host(node.name)):
+            view = self._view(node.name) or unread.of(node.name)
+            nodes[node.name.lower()] = evolve(
                 view,
-                addresses=view.addresses | member.addresses,
-                contents=self.facts.contents if self.facts.is_this_host(member.name) else {},
+                addresses=view.addresses | node.addresses,
+                contents=self.facts.contents if self.facts.is_this_host(node.name) else {},
             )
         return evolve(unread, nodes=nodes)
 
@@ -231,5 +253,6 @@ class Places:
         )
 
     def _view(self, node: str) -> NodeView | None:
-        found = next((one for name, one in self.facts.views.items() if name.lower() == node.lower()), None)
+        """Return what a node reports about its paths and mounts, or None if it was not asked or failed."""
+        found = next((view for name, view in self.facts.views.items() if name.lower() == node.lower()), None)
         return found if isinstance(found, NodeView) else None

@@ -1,4 +1,4 @@
-"""What is asked of the cluster, and everything that the conditions need for their answer."""
+"""The request to stop a node, and all facts that the conditions need to decide on it."""
 
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
@@ -28,6 +28,8 @@ AUDITOR = (
 
 
 class Purpose(Enum):
+    """Why a node stops."""
+
     RESTART = auto()
     MAINTENANCE = auto()
     """provd only empties the node. An operator switches it off."""
@@ -43,24 +45,28 @@ class StopRequest:
     guests: Guests = Guests.STAY
     """What provd does with its guests first."""
     shuts_down: bool = False
-    """Running guests that cannot move are shut down, and start again after the restart."""
+    """Whether running guests that cannot move are shut down, and start again after the reboot."""
     sit_out: FinalBackupPlan | None = None
-    """Guests that do not move are shut down, and their erased volumes come back from a backup."""
+    """The plan for final backups: guests that do not move are shut down, and their erased volumes restored.
+    """
     is_updated: bool = False
-    """It comes back with the newest packages."""
+    """Whether the node comes back with the newest packages."""
     keep_entry: bool = False
-    """It leaves the cluster, but its vote stays expected."""
+    """Whether the node's vote stays expected although it leaves the cluster."""
     erases: bool = False
     erased_disks: tuple[Disk, ...] = ()
-    """If it `erases` and this is empty, any disk may be erased."""
+    """The disks that are erased. If it `erases` and this is empty, any disk may be erased."""
     is_move: bool = False
-    """Its system disks count as erased, because the new system lacks them. It is off until that comes."""
+    """Whether the node moves to new hardware, and is off until that comes.
+
+    Its system disks count as erased, because the new system lacks them.
+    """
     restores_cluster: bool = False
-    """If it is the only node, it gets the saved configuration of its cluster back."""
+    """Whether it gets the saved configuration of its cluster back if it is the only node."""
     given_up: frozenset[int] | None = frozenset()
-    """The guests that the operator has given up. None: all."""
+    """The guests that the operator has discarded. None means all."""
     is_due: bool = False
-    """This is the last look. Guests have moved, and the node goes as soon as nothing objects."""
+    """Whether this is the final check. Guests have moved, and the node goes as soon as nothing objects."""
 
     @property
     def leaves(self) -> bool:
@@ -69,11 +75,12 @@ class StopRequest:
 
     @property
     def backed_up_guests(self) -> frozenset[int] | None:
-        """The guests that sit out. None: the plan may still choose them."""
+        """The IDs of the guests that get a final backup, or None if the plan may still choose them."""
         guests = self.sit_out.guests if self.sit_out is not None else ()
-        return None if guests is None else frozenset(one.vmid for one in guests)
+        return None if guests is None else frozenset(guest.vmid for guest in guests)
 
     def gives_up(self, vmid: int) -> bool:
+        """Whether the operator has discarded this guest."""
         return self.given_up is None or vmid in self.given_up
 
 
@@ -89,61 +96,68 @@ class Credentials:
 
 @frozen(kw_only=True)
 class CephAnswer:
+    """What Ceph says about stopping the node."""
+
     objection: str = ""
     """Why Ceph cannot do without the node and the other absent ones. Empty: it can."""
     osds: Sequence[str] = ()
-    """Those of the node."""
+    """The OSDs of the node."""
     problems: tuple[str, ...] = ()
     """Why Ceph is not healthy."""
     other_errors: tuple[str, ...] = ()
-    """Those for which provd does not wait."""
+    """The errors of Ceph for which provd does not wait."""
 
 
 @frozen(kw_only=True)
 class BackupRules:
+    """The settings of the node and the datacenter that affect a final backup and its restore."""
+
     excludes_paths: bool = False
-    """/etc/vzdump.conf leaves files of containers out."""
+    """Whether /etc/vzdump.conf leaves files of containers out."""
     next_id: Mapping[str, str] = Factory(dict)
 
 
 @frozen(kw_only=True)
 class StopFacts:
-    """A text in place of a value says why provd could not read it. `reader.py` fills in the defaults."""
+    """All that provd has read about a node and its cluster to decide whether the node may stop.
+
+    A text in place of a value says why provd could not read it. `reader.py` fills in the defaults.
+    """
 
     name: str
     survey: Survey | str | None
-    """None: the host joins no cluster, or a new one."""
+    """What the cluster's API reports. None if the host joins no cluster, or a new one."""
     credentials: Credentials
     away: Away = Factory(Away)
     last_guests: Sequence[Guest] | None = None
-    """Those of the node when provd could last read them. None: provd has not seen it as a member."""
+    """The node's guests when provd could last read them. None if provd has not seen it in the cluster."""
     in_transit: frozenset[int] = frozenset()
     """The guests that provd has begun to move, and may have shut down for that."""
     machine: Identity | None = None
-    """Of the running member. None: provd could not log in to it."""
+    """The hardware of the running node. None if provd could not log in to it."""
     contents: Mapping[str, Sequence[Content]] = MappingProxyType({})
-    """What is on each disk of that member, by its device. Empty: unknown."""
+    """What is on each disk of the node, by its device. Empty if that is unknown."""
     migrations: Migrations | str = NO_GUESTS
-    """How the guests of that member can move. Only read if provd moves them."""
+    """How the guests of the node can move. It is only read if provd moves them."""
     votes: Votes | str | None = None
-    """As corosync counts them on another member. None: there is no SSH key, or no other member."""
+    """The votes as corosync counts them on another node. None without an SSH key, or without another node."""
     configs: Mapping[int, GuestConfig] | str | None = None
-    """Of all guests in the cluster. None: there is no SSH key."""
+    """The configurations of all guests in the cluster. None without an SSH key."""
     views: Mapping[str, NodeView | str] = MappingProxyType({})
-    """By node: of this one if it runs, and of those whose guests use directories."""
+    """What the nodes report, by name: this one if it runs, and those whose guests use directories."""
     backup_room: Mapping[str, int | str] = MappingProxyType({})
-    """The free bytes of the storages that can take the backups of guests that sit out."""
+    """The free bytes of the storages that can take final backups."""
     backup_rules: BackupRules | str = "they were not needed"
     fencing: Fencing | str | None = None
-    """Only read for a restart."""
+    """Whether HA is armed. It is only read for a reboot."""
     ceph: CephAnswer | None = None
-    """None: it was not asked, because the member does not run Ceph or did not answer."""
+    """The answer of Ceph. None if it was not asked, because the node does not run Ceph or did not answer."""
 
     @property
     def cluster(self) -> Cluster | None:
         """The cluster that the host joins, if it responded.
 
-        Members that provd's running operations change count as online: the host waits for them.
+        Nodes that provd's running operations change count as online: the host waits for them.
         """
         cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
         return cluster.with_back(self.others_away) if cluster is not None else None
@@ -155,7 +169,7 @@ class StopFacts:
 
     @property
     def node_survey(self) -> Survey | None:
-        """The survey, if the host is a member."""
+        """The survey of the cluster, or None unless it was read and lists the host as a node."""
         return self.survey if isinstance(self.survey, Survey) and self.member is not None else None
 
     @property
@@ -173,17 +187,18 @@ class StopFacts:
 
     @property
     def guests(self) -> Sequence[Guest]:
-        """The guests on the host, if it is a member. Also empty if they are unknown."""
+        """The guests on the host. Empty if it is no node of the cluster, or if they are unknown."""
         survey = self.node_survey
-        return [one for one in survey.guests or () if self.is_this_host(one.node)] if survey else ()
+        return [guest for guest in survey.guests or () if self.is_this_host(guest.node)] if survey else ()
 
     @property
     def knows_guests(self) -> bool:
+        """Whether the host is a node of the cluster, and the list of guests could be read."""
         return self.node_survey is not None and self.node_survey.guests is not None
 
     @property
     def view(self) -> NodeView | str | None:
-        """What the member itself says."""
+        """What the node itself has reported, why that could not be read, or None if it was not asked."""
         return self.views.get(self.member.name) if self.member is not None else None
 
     @property
@@ -193,36 +208,40 @@ class StopFacts:
 
     @property
     def others_off(self) -> frozenset[str]:
-        """The other members that are in maintenance, and so may be switched off."""
+        """The other nodes that are in maintenance, and so may be switched off."""
         off, cluster = without(self.away.may_be_off(self._ha_maintenance), [self.name]), self.cluster
         # HA keeps the request of a node that was removed.
-        return frozenset(one for one in off if cluster is None or cluster.node(one) is not None)
+        return frozenset(name for name in off if cluster is None or cluster.node(name) is not None)
 
     @property
     def in_maintenance(self) -> bool:
-        """Whether an operator has put the host there."""
+        """Whether an operator has put the host into maintenance, with provd or with HA."""
         return any(map(self.is_this_host, self.away.emptied_by_operator(self._ha_maintenance)))
 
     @property
     def targets(self) -> Sequence[str]:
-        """The members that can take guests."""
+        """The other nodes that can take guests: online, not in maintenance, and without an operation."""
         online = [node.name for node in self.rest.nodes if node.online] if self.rest is not None else []
         return sorted(without(online, self._ha_maintenance | self.away.closed | self.away.changing))
 
     @property
     def _ha_maintenance(self) -> frozenset[str]:
+        """The nodes that are in HA maintenance. Empty if that is unknown."""
         return (self.survey.ha_maintenance if isinstance(self.survey, Survey) else None) or frozenset()
 
     def servers(self) -> Servers:
-        """The record, with the guests as they are now."""
+        """Return the recorded infrastructure guests, updated with the guests as they are now."""
         if (survey := self.node_survey) is None:
             return Servers()
         configs = self.configs if isinstance(self.configs, Mapping) else {}
-        now = {one.vmid: one for one in candidates(survey.guests or (), configs, survey.servers)}
+        now = {guest.vmid: guest for guest in candidates(survey.guests or (), configs, survey.servers)}
         return survey.servers.seeing(now.values()).only(now)
 
     def own_services(self) -> Sequence[Service]:
-        """Those that the settings of the node name, if provd has read them."""
+        """Return the services that the node's own settings use, such as DNS servers.
+
+        This class has not read them, and returns none.
+        """
         return ()
 
     def moves_guests(self, stop_request: StopRequest) -> bool:
@@ -231,14 +250,14 @@ class StopFacts:
         return is_wanted and self.is_online and self.credentials.ssh_key and not self.is_only_node
 
     def is_only_struck_out(self, stop_request: StopRequest) -> bool:
-        """Whether an offline member is removed and keeps its disks. That changes nothing but the votes."""
+        """Whether an offline node is removed and keeps its disks. That changes nothing but the votes."""
         return stop_request.purpose is Purpose.REMOVAL and not stop_request.erases and not self.is_online
 
     def is_this_host(self, name: str) -> bool:
         return name.lower() == self.name.lower()
 
     def unreadable(self, name: str, message: str, field: str) -> Check:
-        """The check `name` needs a field of the survey that provd could not read."""
+        """Return the check `name` as unknown, because provd could not read this field of the survey."""
         assert isinstance(self.survey, Survey), "there is no survey"
         advice = AUDITOR if field in self.survey.denied else "Check again in a minute."
         return unknown(name, message, self.survey.unseen.get(field, "the cluster did not report it"), advice)

@@ -1,4 +1,4 @@
-"""Applies the conditions to a running operation. Each look reads all facts again."""
+"""Applies the conditions to a running operation. Each check reads all facts again."""
 
 import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -35,10 +35,10 @@ from provd.store.updates import pending
 from provd.system.polling import Pauses
 
 ASK_SECONDS = 120.0
-"""Time limit for one question to a member."""
+"""The time limit for one query to a node."""
 POLL_SECONDS = 10.0
 FRESH_SECONDS = 5.0
-"""The last look is repeated if anything after it has taken longer."""
+"""The final check is repeated if anything after it has taken longer than this."""
 CEPH_SECONDS = 1800.0
 """How long Ceph may recover before the node can stop: another node may just be back from its own rebuild."""
 MIGRATION_SECONDS = 2 * 3600.0
@@ -58,7 +58,7 @@ PURPOSES = {
 
 
 def stop_request_of(context: OperationContext) -> StopRequest:
-    """As it was decided when the operation started."""
+    """Return how the operation's node goes away, as it was decided when the operation started."""
     departure, wanted, read = context.departure, context.safeguards, context.store.read
     assert departure is not None, "only a node goes away"
     purpose = PURPOSES[context.operation.kind]
@@ -83,24 +83,32 @@ def stop_request_of(context: OperationContext) -> StopRequest:
 
 
 def _restores_cluster(context: OperationContext) -> bool:
+    """Whether the operation restores the cluster configuration: a move, or the only node's rebuild."""
     rows = context.store.read(lambda db: steps.of(db, context.operation.id))
     return context.operation.kind is Kind.MOVE or any(row.name == SAVE_CLUSTER for row in rows)
 
 
-def _as_it_is(stop_request: StopRequest, facts: StopFacts) -> StopRequest:
-    """A member that was offline when its removal began may run again. Nobody has given up its guests."""
+def _without_stale_discards(stop_request: StopRequest, facts: StopFacts) -> StopRequest:
+    """Return the request without discarded guests if a node that is being removed is online again.
+
+    It was offline when its removal began, so nobody has discarded its guests.
+    """
     is_back = stop_request.purpose is Purpose.REMOVAL and stop_request.given_up is None and facts.is_online
     return evolve(stop_request, given_up=frozenset()) if is_back else stop_request
 
 
 @frozen
 class FinalCheck:
+    """The checks with which a node has passed the gate, and the votes that must remain when it stops."""
+
     checks: Sequence[Check] = ()
     votes: RequiredVotes = NO_VOTES
 
 
 @frozen(eq=False)
 class Gate:
+    """Holds an operation back until the cluster can do without its node, and guests can move safely."""
+
     connection: ClusterConnection
     reader: StopFactsReader
     lock: MembershipLock
@@ -113,10 +121,10 @@ class Gate:
         also: Callable[[], Awaitable[str | None]] | None = None,
         seconds: float = math.inf,
     ) -> FinalCheck:
-        """The last look: wait until no condition objects, then take the membership lock and run `begin`.
+        """Wait until the node may stop, then take the membership lock and run `begin`.
 
-        `also` returns another reason to wait. Raises `DeadlinePassed` after `seconds`, which begin again as
-        long as a task runs.
+        This is the final check. `also` returns another reason to wait. Raises `DeadlinePassed` after
+        `seconds`, which begin again as long as a task runs.
         """
         stop_request = evolve(stop_request_of(context), is_due=True)
         last = FinalCheck()
@@ -124,23 +132,31 @@ class Gate:
         stayed: list[int] | None = None
 
         async def look() -> str:
+            """Read all facts, evaluate the conditions, and return the obstacles as a text.
+
+            Empty without any.
+            """
             nonlocal last, reason, stayed
             self.connection.ssh_logins.forget()
             try:
                 facts = await self._survey(context)
-                due = _as_it_is(stop_request, facts)
+                due = _without_stale_discards(stop_request, facts)
                 facts = await self._patient_reader.add_to(facts, due)
             except ClusterFailed as exc:
                 reason = str(exc)
                 raise
-            stayed = [one.vmid for one in facts.guests] if facts.knows_guests else None
+            stayed = [guest.vmid for guest in facts.guests] if facts.knows_guests else None
             last = FinalCheck(conditions.check(due, facts), voters.required(due, facts))
-            found = conditions.obstacles(last.checks, context.safeguards)
-            if any(one.name == tasks.NAME and one.waits for one in found):
-                patience.deadline = trio.current_time() + seconds
-            return " ".join(map(conditions.explained, found))
+            obstacles = conditions.obstacles(last.checks, context.safeguards)
+            if any(check.name == tasks.NAME and check.waits for check in obstacles):
+                timeout.deadline = trio.current_time() + seconds
+            return " ".join(map(conditions.explained, obstacles))
 
         async def obstacle(changing: frozenset[str]) -> str | None:
+            """Return why the node has to wait, or None.
+
+            If `also` took long, the conditions are checked again.
+            """
             nonlocal reason
             if not (reason := await look()) and also is not None:
                 stale_at = trio.current_time() + FRESH_SECONDS
@@ -149,11 +165,12 @@ class Gate:
             return reason or None
 
         def passed(change: Change) -> None:
+            """Record the guests that stay on the node, and run `begin`."""
             if stayed is not None:
                 safeguards.set_stayed(change.db, context.operation.id, stayed)
             begin(change)
 
-        with trio.move_on_after(seconds) as patience:
+        with trio.move_on_after(seconds) as timeout:
             await self.lock.acquire(context.operation, obstacle, passed)
             return last
         raise DeadlinePassed(
@@ -161,7 +178,10 @@ class Gate:
         )
 
     async def wait_for_turn(self, context: OperationContext, earlier: Callable[[Db, Operation], str]) -> None:
-        """`earlier` says for which other operation it waits."""
+        """Wait until no other operation comes first.
+
+        `earlier` returns the reason to wait, or an empty string.
+        """
         reported = ""
         while True:
             changed = context.fleet.change_signal.next()
@@ -173,7 +193,10 @@ class Gate:
             await changed.wait()
 
     async def wait_for_tasks(self, context: OperationContext) -> None:
-        """A backup locks its guests, so that neither HA nor provd can move them. Raises `ClusterFailed`."""
+        """Wait until no backup, other task or rescue needs the node. Raises `ClusterFailed`.
+
+        A backup locks its guests, so that neither HA nor provd can move them.
+        """
         stop_request, pauses, reported = (
             evolve(stop_request_of(context), guests=Guests.STAY),
             Pauses(POLL_SECONDS),
@@ -198,7 +221,7 @@ class Gate:
             await pauses.wait()
 
     async def require_safe_drain(self, context: OperationContext) -> None:
-        """Before HA moves the services of the node away. Raises `ClusterFailed`."""
+        """Raise `ClusterFailed` if HA could overwrite a protected volume by moving services off the node."""
         if await self._copies(context, avoid=context.node) or context.store.read(Away.read).old_volumes:
             stop_request = stop_request_of(context)
             facts = await self._patient_reader.add_to(await self._survey(context), stop_request)
@@ -207,31 +230,44 @@ class Gate:
                 raise ClusterFailed(check.message, advice=[check.advice])
 
     async def require_safe_return(self, context: OperationContext) -> None:
-        """Before HA moves services back, or to the node that their rule prefers. Raises `ClusterFailed`."""
+        """Raise `ClusterFailed` if HA would move a service onto its protected volume on this node.
+
+        HA moves services back after a maintenance, and to the node that their rule prefers.
+        """
         admin, node, password = self.reader.admin, context.node, context.password
         copies = await self._copies(context, avoid=node)
-        if not (here := [one for one in copies if one.node.lower() == node.lower()]):
+        if not (here := [copy for copy in copies if copy.node.lower() == node.lower()]):
             return
-        started = {one.vmid: one.node for one in await admin.services(password) if not one.stays}
+        started = {
+            service.vmid: service.node for service in await admin.services(password) if not service.stays
+        }
         coming = started.keys() & await admin.displaced_from(node, password)
-        if found := [one for one in here if one.vmid in coming]:
-            raise ClusterFailed(conditions.explained(protected_volumes.overwritten_by_ha(found)))
+        if endangered := [copy for copy in here if copy.vmid in coming]:
+            raise ClusterFailed(conditions.explained(protected_volumes.overwritten_by_ha(endangered)))
         await self._require_no_failback(context, here, started)
 
     async def require_safe_start(self, context: OperationContext, vmid: int, node: str) -> None:
-        """Before HA starts this guest on `node`. A dead node may return. Raises `ClusterFailed`."""
+        """Raise `ClusterFailed` if HA would start the guest on `node`, then move it onto its copy.
+
+        That is a protected replica. One on a dead node counts too, because the node may return.
+        """
         await self._require_no_failback(context, await self._copies(context, avoid=""), {vmid: node})
 
     async def _require_no_failback(
         self, context: OperationContext, copies: Sequence[protected_volumes.Copy], homes: Mapping[int, str]
     ) -> None:
-        if copies := [one for one in copies if one.vmid in homes]:
+        """Raise `ClusterFailed` if an HA rule would move a guest from its node in `homes` onto its copy."""
+        if copies := [copy for copy in copies if copy.vmid in homes]:
             rules = await self.reader.admin.affinities(context.password)
             if check := protected_volumes.preferred_by_ha(copies, homes, rules):
                 raise ClusterFailed(conditions.explained(check))
 
     async def _copies(self, context: OperationContext, *, avoid: str) -> Sequence[protected_volumes.Copy]:
-        """An operator can override that the jobs are unknown, unless provd has set a copy aside."""
+        """Return the protected replicas on the targets of disabled replication jobs.
+
+        If the jobs cannot be read, there are none, because an operator can override that. It raises
+        `ClusterFailed` instead if provd itself has protected a copy.
+        """
         before = context.store.read(Away.read)
         try:
             jobs = await self.reader.admin.replication_jobs(context.password, avoid=avoid)
@@ -242,7 +278,10 @@ class Gate:
         return protected_volumes.behind_jobs(jobs, before | context.store.read(Away.read))
 
     async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
-        """Before provd changes Ceph. Returns the OSDs of the node. Raises `DeadlinePassed`."""
+        """Wait until Ceph can do without the node, and return the node's OSDs. Raises `DeadlinePassed`.
+
+        Call it before provd changes Ceph.
+        """
         stop_request, pauses, reason = evolve(stop_request_of(context), is_due=True), Pauses(POLL_SECONDS), ""
         with trio.move_on_after(CEPH_SECONDS):
             while True:
@@ -265,7 +304,10 @@ class Gate:
         )
 
     async def next_moves(self, context: OperationContext, refusals: Refusals) -> Sequence[Placement]:
-        """The guests that still have to go, once none of them is busy. Raises `ClusterFailed`."""
+        """Wait until no guest of the node is busy, and return the moves that remain.
+
+        Raises `ClusterFailed`.
+        """
         stop_request, pauses, reported = stop_request_of(context), Pauses(POLL_SECONDS), ""
         deadline = trio.current_time() + MIGRATION_SECONDS
         while True:
@@ -273,7 +315,7 @@ class Gate:
             check = None if facts.knows_guests else guests(stop_request, facts)
             if check is not None and not conditions.is_overridden(check, context.safeguards):
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
-            if all(stop_request.gives_up(one.vmid) for one in facts.guests):
+            if all(stop_request.gives_up(guest.vmid) for guest in facts.guests):
                 return ()
             facts = await self._patient_reader.add_to(facts, stop_request)
             plan, running = (
@@ -285,7 +327,7 @@ class Gate:
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
             if unread:
                 raise ClusterFailed(f"provd could not read where the guests have their disks: {unread[0]}")
-            busy = listed([one.label for one in plan.busy])
+            busy = listed([guest.label for guest in plan.busy])
             if running is not None and running.waits and (busy or plan.moves):
                 event, reason = Event.OPERATION_WAITS, running.message
                 deadline = trio.current_time() + MIGRATION_SECONDS
@@ -301,7 +343,10 @@ class Gate:
             await pauses.wait()
 
     async def guests_to_shut_down(self, context: OperationContext) -> Sequence[Guest]:
-        """Before any guest has moved. Raises `ClusterFailed`."""
+        """Return the guests that cannot migrate, and are to be shut down. Call it before any guest has moved.
+
+        Raises `ClusterFailed`, also if the check of the guests blocks.
+        """
         stop_request, departure = stop_request_of(context), context.departure
         if departure is not None and not departure.drain:
             stop_request = evolve(stop_request, guests=Guests.STAY)
@@ -311,11 +356,11 @@ class Gate:
         return plan_guests(stop_request, facts).shut_down
 
     async def may_be_off(self, context: OperationContext) -> frozenset[str]:
-        """The other nodes that are in maintenance. Raises `ClusterFailed`."""
+        """Return the other nodes that are in maintenance. Raises `ClusterFailed`."""
         read = partial(context.store.read, partial(Away.read, except_for=context.operation.id))
         before = read()
-        member = await self.connection.member(context.password, avoid={context.node})
-        listed_by_ha = await read_ha_maintenance(member)
+        node = await self.connection.member(context.password, avoid={context.node})
+        listed_by_ha = await read_ha_maintenance(node)
         return without((before | read()).may_be_off(listed_by_ha), [context.node])
 
     async def has_vote_to_spare(self, context: OperationContext) -> bool:
@@ -327,10 +372,11 @@ class Gate:
 
     @property
     def _patient_reader(self) -> StopFactsReader:
+        """The reader of facts, with the longer time limit of a running operation."""
         return evolve(self.reader, seconds=ASK_SECONDS)
 
     async def _survey(self, context: OperationContext) -> StopFacts:
-        """The facts from the API and the database. Raises `ClusterFailed`."""
+        """Read the node's facts from the API and the database, without SSH. Raises `ClusterFailed`."""
         read, away = context.store.read, partial(Away.read, except_for=context.operation.id)
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)

@@ -38,7 +38,10 @@ UNTIE = (
 
 
 def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """A check that blocks names the guests that an override gives up. The others still move."""
+    """Check whether all guests of the node can migrate, or can stay without harm.
+
+    A check that blocks names the guests that an override discards. The others still move.
+    """
     survey = facts.node_survey
     if isinstance(facts.survey, str) or (survey is not None and survey.guests is None):
         return _unread(stop_request, facts)
@@ -52,7 +55,7 @@ def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
     check = _not_moved(stop_request, facts, plan.left) if plan.left else _moved(stop_request, facts, plan)
     if check is not None and check.blocks and not stop_request.leaves:
         can_choose = stop_request.purpose is Purpose.RESTART and not stop_request.shuts_down and check.guests
-        if can_choose and any(one.way is Way.STAYS for one in plan.moves):
+        if can_choose and any(move.way is Way.STAYS for move in plan.moves):
             return evolve(check, advice=f"{SHUT_DOWN} {check.advice}".rstrip())
         more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
         return evolve(check, advice=f"{check.advice} {more}".lstrip())
@@ -68,7 +71,7 @@ def guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
-    """The guests that only get through a rebuild if they sit it out."""
+    """Return the guests that cannot migrate, and so only survive a rebuild through a final backup."""
     if stop_request.purpose is not Purpose.REBUILD or (stop_request.guests is Guests.STAY and facts.targets):
         return ()
     moving = Guests.chosen(move=stop_request.guests is not Guests.STAY, restart=True)
@@ -76,21 +79,26 @@ def immovable(stop_request: StopRequest, facts: StopFacts) -> Sequence[Guest]:
 
 
 def shut_down_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Return a passing check that names the guests which are shut down for the reboot, or None."""
     if not (down := plan_guests(stop_request, facts).shut_down):
         return None
-    names = listed([one.label for one in down], 20)
+    names = listed([guest.label for guest in down], 20)
     return ok(
         "shut down", f"These guests cannot migrate, so they are off while {facts.name} restarts: {names}."
     )
 
 
 def stopped_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Return a check that names the stopped guests which stay on the node, or None without any.
+
+    It warns if their CD images, or symbolic links to their data, may be erased.
+    """
     if not (staying := plan_guests(stop_request, facts).staying):
         return None
     safe = ", and none of their disks is erased" if stop_request.erases else ""
-    message = f"These stopped guests stay{safe}: {listed([str(one.vmid) for one in staying], 20)}."
+    message = f"These stopped guests stay{safe}: {listed([str(guest.vmid) for guest in staying], 20)}."
     places = Places(stop_request, facts)
-    uses = [use for one in staying for use in places.uses(one)] if stop_request.erases else []
+    uses = [use for guest in staying for use in places.uses(guest)] if stop_request.erases else []
     images = [f"{use.name} of {use.guest.vmid}" for use in uses if use.storage and places.is_lost(use.place)]
     links = [f"{use.name} of {use.guest.vmid}" for use in uses if use.is_linked and use.place.is_kept]
     if images:
@@ -103,6 +111,10 @@ def stopped_guests(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Return the unknown check for guests that could not be read.
+
+    None if all guests are discarded anyway, or if provd has never seen the host in the unreadable cluster.
+    """
     is_unread = isinstance(facts.survey, str)
     if stop_request.given_up is None or (is_unread and facts.last_guests is None):
         return None
@@ -115,14 +127,20 @@ def _unread(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
-    """For a check that could not look. Whoever overrides it gives them up."""
-    known = f" These guests were last seen on it: {listed([one.label for one in last], 20)}." if last else ""
+    """Add the guests that were last seen on the node to a check that could not read them.
+
+    Whoever overrides the check discards them.
+    """
+    known = (
+        f" These guests were last seen on it: {listed([guest.label for guest in last], 20)}." if last else ""
+    )
     return evolve(check, message=check.message + known, guests=tuple(last))
 
 
 def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest]) -> Check:
-    name, names = facts.name, listed([one.described for one in left])
-    evidence = listed([one.described for one in left], 20)
+    """Return the blocking check for guests that would be left on the node, with the reason and advice."""
+    name, names = facts.name, listed([guest.described for guest in left])
+    evidence = listed([guest.described for guest in left], 20)
     if facts.is_only_node:
         message = f"{name} is the only node, so its guests cannot migrate: {names}."
         check = blocked("guests", message, evidence)
@@ -137,7 +155,7 @@ def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
         check = blocked("guests", message, evidence, advice)
     elif stop_request.purpose is Purpose.REBUILD and not stop_request.is_due:
-        count, running = counted(left, "guest"), sum(one.status == "running" for one in left)
+        count, running = counted(left, "guest"), sum(guest.status == "running" for guest in left)
         advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
         check = blocked(
             "guests",
@@ -158,10 +176,16 @@ def _not_moved(stop_request: StopRequest, facts: StopFacts, left: Sequence[Guest
 
 
 def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Check | None:
-    places = [f"{one.guest.described} {one.way}{one.target and ' to '}{one.target}" for one in plan.moves]
+    """Return the check for the planned migrations, or None if no guest moves.
+
+    It blocks if a guest cannot migrate, or would have to restart without permission.
+    """
+    places = [
+        f"{move.guest.described} {move.way}{move.target and ' to '}{move.target}" for move in plan.moves
+    ]
     evidence = listed(places, 20)
-    stuck = [one for one in plan.moves if one.way is Way.STAYS]
-    restarting = [one for one in plan.moves if one.way is Way.RESTARTS]
+    stuck = [move for move in plan.moves if move.way is Way.STAYS]
+    restarting = [move for move in plan.moves if move.way is Way.RESTARTS]
     unallowed = [] if stop_request.guests is Guests.RESTART else restarting
     if stuck or unallowed:
         messages, advice = [], []
@@ -176,8 +200,8 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
                 "Shut them down first." if stop_request.purpose is Purpose.REMOVAL else ALLOW_RESTART
             )
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
-        return evolve(check, guests=tuple(one.guest for one in (*stuck, *unallowed)))
-    moving = [*(one.guest for one in plan.moves), *plan.busy]
+        return evolve(check, guests=tuple(move.guest for move in (*stuck, *unallowed)))
+    moving = [*(move.guest for move in plan.moves), *plan.busy]
     if not moving:
         return None
     back = "" if stop_request.purpose is Purpose.REMOVAL else ", and back afterwards"
@@ -185,51 +209,56 @@ def _moved(stop_request: StopRequest, facts: StopFacts, plan: GuestPlan) -> Chec
     if restarting:
         message += f" These restart each time: {_reasons(restarting)}."
     if plan.busy:
-        busy = listed([one.label for one in plan.busy])
+        busy = listed([guest.label for guest in plan.busy])
         message += (
             f" These are locked by a task, so provd only checks afterwards that they can migrate: {busy}."
         )
-    for one in plan.moves:
-        if one.missing:
+    for move in plan.moves:
+        if move.missing:
             message += (
-                f" {one.guest.described} cannot start while on {one.target}, which lacks {one.missing}."
+                f" {move.guest.described} cannot start while on {move.target}, which lacks {move.missing}."
             )
-    if any(one.missing for one in plan.moves):
+    if any(move.missing for move in plan.moves):
         return warning("guests", message, evidence, "To avoid that, migrate them yourself first.")
     if plan.busy:
         return warning("guests", message, evidence)
-    return evolve(_as_asked(stop_request)("guests", message, evidence), routine=True)
+    return evolve(_ok_or_warning(stop_request)("guests", message, evidence), routine=True)
 
 
-def _as_asked(stop_request: StopRequest) -> Callable[[str, str, str], Check]:
-    """Whoever asks for a restart expects that its guests move."""
+def _ok_or_warning(stop_request: StopRequest) -> Callable[[str, str, str], Check]:
+    """Return the constructor for a check which says that guests move: `ok` for a reboot, or else `warning`.
+
+    Whoever asks for a reboot expects that the node's guests move.
+    """
     return ok if stop_request.purpose is Purpose.RESTART else warning
 
 
 def _reasons(placements: Collection[Placement]) -> str:
-    return "; ".join(f"{one.guest.described}, because {one.reason}" for one in placements)
+    """Return one text that names each guest with the reason why it stays or restarts."""
+    return "; ".join(f"{move.guest.described}, because {move.reason}" for move in placements)
 
 
 def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Check whether HA can migrate the node's services to other nodes. None if there is nothing to report."""
     name = facts.name
     if (survey := facts.node_survey) is None or stop_request.given_up is None:
         return None
     if survey.ha_services is None:
         return facts.unreadable("ha", f"provd could not read the HA services of {name}.", "ha_services")
     here = [
-        one
-        for one in survey.ha_services
-        if facts.is_this_host(one.node) and not stop_request.gives_up(one.vmid)
+        service
+        for service in survey.ha_services
+        if facts.is_this_host(service.node) and not stop_request.gives_up(service.vmid)
     ]
     if (
         stop_request.shuts_down or stop_request.sit_out
     ) and not stop_request.is_due:  # provd takes these from HA first.
         plan = plan_guests(stop_request, facts)
-        down = {one.vmid for one in (*plan.shut_down, *plan.sitting_out)}
-        here = [one for one in here if one.vmid not in down]
-    moving = [one for one in here if not one.stays]
-    evidence, count = listed([str(one) for one in here], 20), counted(moving, "HA service")
-    staying = listed([str(one) for one in here if one.stays])
+        down = {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
+        here = [service for service in here if service.vmid not in down]
+    moving = [service for service in here if not service.stays]
+    evidence, count = listed([str(service) for service in here], 20), counted(moving, "HA service")
+    staying = listed([str(service) for service in here if service.stays])
     stay = staying and f"HA maintenance only migrates started services. These stay: {staying}."
     if not moving:
         if stop_request.purpose is not Purpose.REBUILD:
@@ -269,7 +298,7 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         message = "no other node can take over: all are offline, in maintenance or being rebuilt"
         return blocked("ha", f"{name} runs {count}, but {message}.", evidence, NO_TARGET)
     for rule in survey.ha_rules or ():
-        bound = sorted({one.sid for one in moving} & set(rule.binds))
+        bound = sorted({service.sid for service in moving} & set(rule.binds))
         if bound and not any(map(rule.allows, facts.targets)):
             return impossible(
                 "ha",
@@ -278,4 +307,4 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
     message = f"provd first puts {name} into HA maintenance, which migrates {count} to other nodes. {stay}"
-    return evolve(_as_asked(stop_request)("ha", message.rstrip(), evidence), routine=not stay)
+    return evolve(_ok_or_warning(stop_request)("ha", message.rstrip(), evidence), routine=not stay)

@@ -1,4 +1,7 @@
-"""The look before an erasure: a member can get guests after the gate, until it is offline."""
+"""Checks for new guests before disks are erased.
+
+A node can get guests after the gate, until it is offline.
+"""
 
 import trio
 
@@ -8,7 +11,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.context import OperationContext
 
 ASK_SECONDS = 10.0
-"""The installer waits for its answer file meanwhile."""
+"""The time limit for listing the guests. The installer waits for its answer file meanwhile."""
 
 
 async def require_no_arrivals(admin: ClusterAdmin, context: OperationContext) -> None:
@@ -29,8 +32,8 @@ async def require_no_arrivals(admin: ClusterAdmin, context: OperationContext) ->
     if guests is None and (context.must_leave or departure.keep_entry):
         raise ClusterFailed(f"provd could not check that {context.node} has no new guests: {problem}")
     known = wanted.stayed | wanted.given_up
-    here = (one for one in guests or () if one.node.lower() == context.node.lower())
-    if arrived := [one.label for one in here if one.vmid not in known]:
+    here = (guest for guest in guests or () if guest.node.lower() == context.node.lower())
+    if arrived := [guest.label for guest in here if guest.vmid not in known]:
         raise CannotInstall(
             f"Nothing was erased. These guests came to {context.node} after the checks: {listed(arrived)}.",
             advice=["Start its old system, and migrate them or copy their disks. Then try again."],

@@ -1,8 +1,8 @@
-"""Copies of guests that are set aside. They can have data that the guest itself lacks.
+"""Checks that no protected copy of a guest is lost. Such a copy can have data that the guest itself lacks.
 
 The target of a disabled replication job holds one, whether provd or the owner has disabled it. A migration
-runs even such a job (pve-guest-common, `find_local_replication_job`), so `migrations.py` refuses its target.
-No check of this module can be forced: the owner gives a copy up by enabling its job.
+runs even such a job (pve-guest-common, `find_local_replication_job`), so the plan of a migration refuses its
+target. No check of this module can be forced: the owner discards a copy by enabling its job.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -26,33 +26,42 @@ NAME = "set aside"
 
 @frozen
 class Copy:
+    """A protected replica or old volume of a guest on a node."""
+
     vmid: int
     node: str
     given_up_by: str
-    """The command with which the owner does that."""
+    """The command with which the owner discards it."""
     volume: OldVolume | None = None
-    """One that a rescued guest has left."""
+    """The old volume, if a rescued guest has left the copy."""
 
 
 def behind_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
+    """Return the replicas on the targets of disabled replication jobs.
+
+    Jobs that are being removed, or that provd has only suspended while their target is away, do not count.
+    """
     kept = (job for job in jobs if job.disabled and not job.removing and job.id not in away.suspended_jobs)
     return [Copy(job.guest, job.target, f"pvesr enable {job.id}") for job in kept]
 
 
 def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
-    """The old disks of a guest outlive its job, and provd's record also counts if the jobs are unknown."""
+    """Return the protected copies on the node `name`: replicas of disabled or paused jobs, and old volumes.
+
+    The old disks of a guest outlive its job, and provd's record also counts if the jobs are unknown.
+    """
     known = survey if isinstance(survey, Survey) else None
     jobs, guests = (known.replication or (), known.guests or ()) if known else ((), ())
-    found = [one for one in behind_jobs(jobs, away) if one.node.lower() == name.lower()]
+    copies = [copy for copy in behind_jobs(jobs, away) if copy.node.lower() == name.lower()]
     explained = {job.guest for job in jobs if job.involves(name)}
-    explained |= {one.vmid for one in guests if one.node.lower() == name.lower()}
+    explained |= {guest.vmid for guest in guests if guest.node.lower() == name.lower()}
     is_unread = survey is not None and (known is None or known.replication is None)
-    found += [
+    copies += [
         Copy(vmid, name, f"provd host volumes {host} --give-up {vmid}", volume)
-        for host, vmid, volume in sorted(away.old_volumes, key=lambda one: one[:2])
+        for host, vmid, volume in sorted(away.old_volumes, key=lambda entry: entry[:2])
         if host == name.lower()
     ]
-    return found + [
+    return copies + [
         Copy(vmid, name, f"provd host unfinished {host} --dismiss {paused_replication_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
         if vmid not in explained
@@ -65,49 +74,65 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
 
 
 def set_aside(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Check that stopping the node erases, removes or overwrites no protected copy. None without any."""
     if facts.node_survey is None or facts.is_only_struck_out(stop_request):
         return None
     if (moved := moved_by_ha(stop_request, facts)) is not None:
         return moved
     places, here = Places(stop_request, facts), copies_on(facts.name, facts.survey, facts.away)
-    if lost := [one for one in here if _is_lost(places, one)]:
+    if lost := [copy for copy in here if _is_lost(places, copy)]:
         return refusal(lost, "may be erased" if stop_request.erases else "would leave the cluster")
     return ok(NAME, f"provd leaves this data as it is: {_named(here)}.") if here else None
 
 
 def moved_by_ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """HA also moves a service that the operator has given up, and chooses its target by itself."""
+    """Return a refusal if HA could move a guest of the node onto its protected copy, or else None.
+
+    HA also moves a service that the operator has discarded, and chooses its target by itself.
+    """
     survey = facts.node_survey
     if survey is None or not facts.is_online:
         return None
     plan = plan_guests(stop_request, facts)
-    vmids = {one.vmid for one in facts.guests}
+    vmids = {guest.vmid for guest in facts.guests}
     if survey.ha_services is not None:
-        vmids = {one.vmid for one in survey.ha_services if facts.is_this_host(one.node) and not one.stays}
-    vmids -= {one.guest.vmid for one in plan.moves if one.way is not Way.STAYS}
-    vmids -= {one.vmid for one in (*plan.shut_down, *plan.sitting_out)}
+        vmids = {
+            service.vmid
+            for service in survey.ha_services
+            if facts.is_this_host(service.node) and not service.stays
+        }
+    vmids -= {move.guest.vmid for move in plan.moves if move.way is not Way.STAYS}
+    vmids -= {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
     others = facts.rest.nodes if facts.rest is not None else ()
-    found = [one for node in others for one in copies_on(node.name, survey, facts.away) if one.vmid in vmids]
+    copies = [
+        copy for node in others for copy in copies_on(node.name, survey, facts.away) if copy.vmid in vmids
+    ]
     places = Places(stop_request, facts)
-    found = [one for one in found if one.volume is None or is_endangered(places, one.vmid, one.volume)]
+    copies = [copy for copy in copies if copy.volume is None or is_endangered(places, copy.vmid, copy.volume)]
     if survey.replication is not None:  # Without a job, a migration overwrites nothing on ZFS.
         with_job = behind_jobs(survey.replication, facts.away)
-        found = [copy for copy in found if copy.volume is not None or copy in with_job]
-    return overwritten_by_ha(found) if found else None
+        copies = [copy for copy in copies if copy.volume is not None or copy in with_job]
+    return overwritten_by_ha(copies) if copies else None
 
 
 def overwritten_by_ha(copies: Sequence[Copy]) -> Check:
+    """Return the check that refuses because a migration by HA would overwrite these copies."""
     return refusal(copies, "would be overwritten if HA migrated the guest there")
 
 
 def preferred_by_ha(
     copies: Sequence[Copy], homes: Mapping[int, str], rules: Mapping[int, Affinity]
 ) -> Check | None:
-    """`homes` has the node on which each of their guests runs."""
-    found = [one for one in copies if rules.get(one.vmid, Affinity()).leaves(homes[one.vmid], one.node)]
-    if not found:
+    """Return a refusal if an HA rule would move a guest to the node with its protected copy, or else None.
+
+    `homes` has the node on which each of the guests runs.
+    """
+    endangered = [
+        copy for copy in copies if rules.get(copy.vmid, Affinity()).leaves(homes[copy.vmid], copy.node)
+    ]
+    if not endangered:
         return None
-    check = overwritten_by_ha(found)
+    check = overwritten_by_ha(endangered)
     keep = (
         "To keep it, turn off Failback for the HA service (in an HA group: set nofailback), and let its rule "
         "allow the node that has the guest now."
@@ -116,21 +141,28 @@ def preferred_by_ha(
 
 
 def erased(copies: Sequence[Copy]) -> Check | None:
-    """For a machine on which provd cannot look where they are."""
+    """Return a refusal because these protected copies may be erased, or None without any.
+
+    It is for a machine on which provd cannot find out which disks they are on.
+    """
     return refusal(copies, "may be erased") if copies else None
 
 
-def refusal(copies: Sequence[Copy], fate: str) -> Check:
-    commands = " and ".join(dict.fromkeys(f"`{one.given_up_by}`" for one in copies))
+def refusal(copies: Sequence[Copy], outcome: str) -> Check:
+    """Return an unforceable check that says what would happen to these copies, and how to discard them."""
+    commands = " and ".join(dict.fromkeys(f"`{copy.given_up_by}`" for copy in copies))
     return impossible(
         NAME,
-        f"This data is set aside, and {fate}: {_named(copies)}.",
+        f"This data is set aside, and {outcome}: {_named(copies)}.",
         advice=f"It can have newer data. Save what you need, then give it up for good with {commands}.",
     )
 
 
 def _is_lost(places: Places, copy: Copy) -> bool:
-    """A replica is on the same storages as its guest."""
+    """Whether this protected copy may be erased, or leaves the cluster with the node.
+
+    A replica is on the same storages as its guest.
+    """
     stop_request, config = places.stop_request, places.configs.get(copy.vmid)
     if stop_request.purpose is Purpose.REMOVAL or not stop_request.erases:
         return stop_request.leaves
@@ -138,13 +170,14 @@ def _is_lost(places: Places, copy: Copy) -> bool:
         return places.is_lost(places.of_own_volume(copy.volume.name))
     if config is not None and not list(config.all_volumes()):
         return False
-    pools = [one for one in places.storages.values() if one.kind == "zfspool"]
-    used = {one.storage for one in config.all_volumes()} if config is not None else set()
+    pools = [storage for storage in places.storages.values() if storage.kind == "zfspool"]
+    used = {volume.storage for volume in config.all_volumes()} if config is not None else set()
     # A guest that provd has restored or started from a replica can have lost disks that its copy has.
     if not any(vmid == copy.vmid for _, vmid in places.facts.away.set_aside):
-        pools = [one for one in pools if one.id in used] or pools
-    return not pools or any(places.is_lost(places.of_own_volume(one.id)) for one in pools)
+        pools = [pool for pool in pools if pool.id in used] or pools
+    return not pools or any(places.is_lost(places.of_own_volume(pool.id)) for pool in pools)
 
 
 def _named(copies: Sequence[Copy]) -> str:
-    return listed(dict.fromkeys(f"the copy of guest {one.vmid} on {one.node}" for one in copies), 20)
+    """Return one phrase that names each copy by its guest and node."""
+    return listed(dict.fromkeys(f"the copy of guest {copy.vmid} on {copy.node}" for copy in copies), 20)

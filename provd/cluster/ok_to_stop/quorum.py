@@ -1,4 +1,4 @@
-"""Whether the other members keep their quorum, with the votes of all nodes that may be off taken away."""
+"""Checks whether the other nodes keep their quorum without the votes of all nodes that may be off."""
 
 from collections.abc import Collection
 
@@ -14,10 +14,11 @@ from provd.proxmox.read.fencing import Fencing
 from provd.proxmox.read.qdevice import without_vote
 
 NO_QUORUM = "fencing"
-"""The name of the check that a restart only has if it costs the quorum."""
+"""The name of the check that a reboot only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
 SUSPEND_HA = "mv /etc/pve/ha/resources.cfg /etc/pve/ha/resources.cfg.off"
-"""Unlike `ha-manager remove`, it keeps the options and rules of the services."""
+"""The command that suspends HA. Unlike `ha-manager remove`, it keeps the options and rules of the services.
+"""
 RESUME_HA = "mv /etc/pve/ha/resources.cfg.off /etc/pve/ha/resources.cfg"
 REMOVE_QDEVICE = (
     "run `pvecm qdevice remove` while all nodes are online. Two nodes then lose their quorum if either one "
@@ -26,11 +27,15 @@ REMOVE_QDEVICE = (
 
 
 def maintenance(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Without this list, the votes cannot be counted."""
+    """Return an unknown check if provd could not read which nodes are in HA maintenance, or else None.
+
+    Without that list, the votes cannot be counted.
+    """
     return unread_maintenance(facts)
 
 
 def unread_maintenance(facts: StopFacts) -> Check | None:
+    """Return an unknown check if provd could not read which nodes are in HA maintenance, or else None."""
     if (survey := facts.node_survey) is None or survey.ha_maintenance is not None:
         return None
     message = "provd could not read which nodes are in HA maintenance."
@@ -38,7 +43,10 @@ def unread_maintenance(facts: StopFacts) -> Check | None:
 
 
 def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """While the member is away and not removed. The expected votes are only lowered for one that leaves."""
+    """Check whether the cluster keeps its quorum while the node is away and not yet removed.
+
+    The expected votes are only lowered for a node that leaves. None if the host is no node of the cluster.
+    """
     survey, cluster, rest = facts.node_survey, facts.cluster, facts.rest
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
@@ -49,14 +57,14 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         f"{cluster.votes_without(absent)} of {cluster.expected_votes} votes remain, {cluster.quorum} needed"
     )
     can_lower = stop_request.leaves and not stop_request.keep_entry and facts.credentials.ssh_key
-    found = quorum_without(
+    outcome = quorum_without(
         survey.cluster, name, facts.others_away, facts.others_off, can_lower_expected=can_lower
     )
-    if lost.reasons and found is not Quorum.NONE and cluster.spare_votes(absent) < 0:
+    if lost.reasons and outcome is not Quorum.NONE and cluster.spare_votes(absent) < 0:
         if cluster.spare_votes({name, *facts.others_off}) < 0:
             return _takes_votes_along(name, lost, votes)
-        found = Quorum.BUSY
-    match found:
+        outcome = Quorum.BUSY
+    match outcome:
         case Quorum.KEPT if _corosync_objects(facts, survey.cluster, absent):
             message = f"corosync has no votes to spare for {name}, although the API shows enough."
             return waiting("quorum", message, votes, "Check `pvecm status`.")
@@ -114,19 +122,21 @@ def quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
                 "Select “Guests that cannot migrate go through a backup” (`--back-up-guests`). provd also "
                 "saves and restores the cluster's configuration.",
             )
-    why, advice = _loss(found, stop_request, facts, rest)
+    why, advice = _loss(outcome, stop_request, facts, rest)
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
     )
 
 
 def regain_quorum(cluster: Cluster) -> str:
+    """Return the advice for a cluster without quorum, which names the nodes or the QDevice to bring back."""
     missing = listed([*cluster.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
     advice = f"Bring {missing or 'nodes'} back until `pvecm status` says Quorate: Yes. {MAY_STAY_OFF}."
     return f"{advice} Replace a node that is dead." if cluster.offline else advice
 
 
 def reinstall_only_node(name: str) -> str:
+    """Return advice with the commands that reinstall a cluster's only node, or move it to new hardware."""
     return (
         f"To reinstall the only node, run `provd host rebuild {name} --back-up-guests`. For a new disk or "
         f"machine, or with a USB stick, run `provd host move {name} --back-up-guests`."
@@ -134,6 +144,7 @@ def reinstall_only_node(name: str) -> str:
 
 
 def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
+    """Return the refusal for a node that costs quorum because the QDevice or another node depends on it."""
     advice = "Migrate that guest to another node first, or add a node."
     if lost.qdevice:
         advice = (
@@ -145,7 +156,10 @@ def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
 
 
 def _goes_without_quorum(stop_request: StopRequest, facts: StopFacts) -> bool:
-    """Whether the others could never do without its vote, as in a cluster of two. A restart goes ahead."""
+    """Whether this is a reboot that goes ahead although it costs the quorum.
+
+    That is so if the others could never do without the node's vote, as in a cluster of two.
+    """
     cluster = facts.cluster
     if stop_request.purpose is not Purpose.RESTART or cluster is None or facts.others_off:
         return False
@@ -153,7 +167,10 @@ def _goes_without_quorum(stop_request: StopRequest, facts: StopFacts) -> bool:
 
 
 def unexpected_restart(facts: StopFacts, advice: str) -> Check | None:
-    """For an update that only restarts the member if a package requests that."""
+    """Return a warning if a reboot of the node would cost the quorum, or else None.
+
+    It is for an update that only reboots the node if a package requests that.
+    """
     if facts.rest is None or not _goes_without_quorum(StopRequest(purpose=Purpose.RESTART), facts):
         return None
     return warning(
@@ -165,7 +182,10 @@ def unexpected_restart(facts: StopFacts, advice: str) -> Check | None:
 
 
 def without_quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """HA resets a member a minute after it has lost its quorum."""
+    """Check that HA resets no node during a reboot that costs the quorum. None for any other stop.
+
+    HA resets a node a minute after it has lost its quorum.
+    """
     if not _goes_without_quorum(stop_request, facts):
         return None
     match facts.fencing:
@@ -190,23 +210,24 @@ def without_quorum(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def _corosync_objects(facts: StopFacts, cluster: Cluster, absent: Collection[str]) -> bool:
+    """Whether corosync itself reports fewer spare votes than the `absent` nodes have."""
     leaving = cluster.votes_without() - cluster.votes_without(absent)
     return isinstance(facts.votes, Votes) and facts.votes.spare < leaving
 
 
-def _loss(found: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cluster) -> tuple[str, str]:
-    """The reason and the advice."""
-    could_restart = found is Quorum.VOTE_EXPECTED and stop_request.purpose is Purpose.RESTART
-    if found is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
+def _loss(outcome: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Cluster) -> tuple[str, str]:
+    """Return why the cluster would lose its quorum, and the advice for that."""
+    could_restart = outcome is Quorum.VOTE_EXPECTED and stop_request.purpose is Purpose.RESTART
+    if outcome is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
         return in_maintenance(facts.others_off)
-    if found is Quorum.MEMBERS_OFFLINE:
+    if outcome is Quorum.MEMBERS_OFFLINE:
         return (
             f"{_are(rest.offline)} offline",
             f"Bring {listed(rest.offline)} back first, or replace a dead one. {MAY_STAY_OFF}.",
         )
-    if found is Quorum.QDEVICE_OFFLINE:
+    if outcome is Quorum.QDEVICE_OFFLINE:
         return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"
-    if found is Quorum.LAST_MEMBER:
+    if outcome is Quorum.LAST_MEMBER:
         advice = "Let another node join first."
         if stop_request.purpose is Purpose.REMOVAL:
             advice += (
@@ -227,7 +248,7 @@ def _loss(found: Quorum, stop_request: StopRequest, facts: StopFacts, rest: Clus
 
 
 def in_maintenance(nodes: Collection[str]) -> tuple[str, str]:
-    """Why their votes do not count, and what to do."""
+    """Return why the votes of these nodes in maintenance do not count, and the advice to end that."""
     names = sorted(nodes)
     return (
         f"{_are(names)} in maintenance and may be switched off",
@@ -236,20 +257,27 @@ def in_maintenance(nodes: Collection[str]) -> tuple[str, str]:
 
 
 def after_others(facts: StopFacts, action: str) -> str:
+    """Return the end of a sentence which says that the node waits for provd's operations on other nodes."""
     changing = listed(sorted(facts.others_away))
     return f"will {action} after provd has finished with {changing}: until then, there are no votes to spare."
 
 
 def _are(names: Collection[str]) -> str:
+    """Return the names followed by "is" or "are"."""
     return f"{listed(names)} {'is' if len(names) == 1 else 'are'}"
 
 
 def _lower_expected(rest: Cluster) -> str:
+    """Return the `pvecm expected` command, in backticks, that gives the remaining nodes quorum."""
     return f"`pvecm expected {rest.votes_without()}`"
 
 
 def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """Whether all other members get the vote of the QDevice. It also applies to a host that joins."""
+    """Check that the QDevice is connected, and votes for all other nodes. None if there is nothing to report.
+
+    It also applies to a host that joins. It blocks the removal of an online node until the QDevice is
+    removed.
+    """
     survey, votes = facts.survey, facts.votes
     if (
         not isinstance(survey, Survey)
@@ -280,7 +308,7 @@ def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         return None
     result = (
         waiting
-        if {name.lower() for name in lacking} <= {one.lower() for one in facts.others_away}
+        if {name.lower() for name in lacking} <= {name.lower() for name in facts.others_away}
         else blocked
     )
     message = f"The QDevice does not vote for {listed(lacking)}."

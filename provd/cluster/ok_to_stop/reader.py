@@ -1,4 +1,4 @@
-"""Asks the members over SSH what the API does not know. A failed question leaves its reason in the facts."""
+"""Asks the nodes over SSH what the API does not know. A failed query leaves its reason in the facts."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
@@ -26,36 +26,49 @@ F = TypeVar("F", bound=StopFacts)
 T = TypeVar("T")
 
 ASK_SECONDS = 30.0
-"""Time limit for one question while an operator waits for the answer."""
+"""The time limit for one query while an operator waits for the answer."""
 
 
 @frozen(eq=False)
 class StopFactsReader:
+    """Reads the facts for stopping a node that are only available over SSH."""
+
     admin: ClusterAdmin
     seconds: float = ASK_SECONDS
 
     async def add_to(self, facts: F, stop_request: StopRequest) -> F:
-        """Without an SSH key, the conditions have only the survey."""
+        """Return the facts with what the nodes report over SSH, such as guest configurations and votes.
+
+        Without an SSH key they stay as they are, so the conditions have only the survey.
+        """
         survey, member, rest = facts.node_survey, facts.member, facts.rest
         if survey is None or member is None or rest is None or not facts.credentials.ssh_key:
             return facts
-        found: dict[str, Any] = {"configs": {}}
+        answers: dict[str, Any] = {"configs": {}}
         avoid = member.name if rest.nodes else ""
 
         async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
-            found[field] = await self._answer(work)
+            """Run a query, and keep its result or the reason for its failure under this field."""
+            answers[field] = await self._answer(work)
 
         async def note_places() -> None:
+            """Read the guests' configurations, the paths on the nodes, and the answer of Ceph if it runs."""
             if survey.guests and stop_request.given_up is not None:
                 read = partial(self._configs, survey.guests, avoid)
                 await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
-            found["views"] = await self._views(Places(stop_request, evolve(facts, configs=found["configs"])))
-            if runs_ceph(evolve(facts, views=found["views"])) and stop_request.purpose is not Purpose.REMOVAL:
-                found["ceph"] = await self.ceph(facts, stop_request)
+            answers["views"] = await self._views(
+                Places(stop_request, evolve(facts, configs=answers["configs"]))
+            )
+            if (
+                runs_ceph(evolve(facts, views=answers["views"]))
+                and stop_request.purpose is not Purpose.REMOVAL
+            ):
+                answers["ceph"] = await self.ceph(facts, stop_request)
 
         async def note_disks() -> None:
+            """Read the node's hardware and the contents of its disks."""
             if (machine := await self.admin.machine_of(member.name)) is not None:
-                found.update(machine=machine.identity, contents=machine.contents)
+                answers.update(machine=machine.identity, contents=machine.contents)
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(note_places)
@@ -69,9 +82,10 @@ class StopFactsReader:
                 )
             if (stop_request.erased_disks or stop_request.is_move) and facts.is_online and not facts.contents:
                 nursery.start_soon(note_disks)
-        return await self._add_backups(evolve(facts, **found), stop_request, member.name)
+        return await self._add_backups(evolve(facts, **answers), stop_request, member.name)
 
     async def _add_backups(self, facts: F, stop_request: StopRequest, node: str) -> F:
+        """Return the facts with the free space and the rules for final backups, if any guest needs one."""
         if (plan := BackupPlan.of(stop_request, facts)) is None or not plan.backed_up:
             return facts
         room: dict[str, int | str] = {}
@@ -81,7 +95,7 @@ class StopFactsReader:
 
         async def read_room(storage: str) -> int:
             nodes = {node, plan.reader(storage)}
-            return min([await final_backup.read_room(on(one), one, storage) for one in nodes])
+            return min([await final_backup.read_room(on(name), name, storage) for name in nodes])
 
         async def note_room(storage: str) -> None:
             room[storage] = await self._answer(partial(read_room, storage))
@@ -97,6 +111,8 @@ class StopFactsReader:
         return evolve(facts, backup_room=dict(sorted(room.items())), backup_rules=rules)
 
     async def ceph(self, facts: StopFacts, stop_request: StopRequest) -> CephAnswer:
+        """Ask Ceph on the node whether it can do without it. An offline node or a failure is an objection."""
+
         async def ask() -> CephAnswer:
             async with self.admin.open_node(facts.name) as session:
                 return await ask_ceph(session.run, stop_request, facts)
@@ -105,39 +121,45 @@ class StopFactsReader:
         return CephAnswer(objection=answer) if isinstance(answer, str) else answer
 
     async def _votes(self, avoid: str) -> Votes:
+        """Read the votes from corosync on another node than `avoid`."""
         return replies.parse_votes(await self.admin.run(replies.votes_command(), avoid=avoid))
 
     async def _configs(self, guests: Sequence[Guest], avoid: str) -> Mapping[int, GuestConfig]:
-        found = await read_guests(partial(self.admin.run, avoid=avoid), "", [one.vmid for one in guests])
-        return {one.vmid: one.config for one in found}
+        """Read the configurations of these guests on another node than `avoid`, and return them by ID."""
+        stored = await read_guests(partial(self.admin.run, avoid=avoid), "", [guest.vmid for guest in guests])
+        return {guest.vmid: guest.config for guest in stored}
 
     async def _views(self, places: Places) -> Mapping[str, NodeView | str]:
-        """The node itself is also asked for the paths of other nodes' guests, which may have left files."""
+        """Ask the online nodes about their guests' paths, and return each answer or failure by node.
+
+        The node that stops is also asked for the paths of other nodes' guests, which may have left files.
+        """
         facts, survey = places.facts, places.facts.node_survey
         assert survey is not None, "it is in the cluster"
         assert survey.cluster is not None, "it is in the cluster"
-        found: dict[str, NodeView | str] = {}
+        views: dict[str, NodeView | str] = {}
 
-        async def look(node: str, asked: Sequence[str]) -> NodeView:
+        async def read_view(node: str, asked: Sequence[str]) -> NodeView:
             async with self.admin.open_node(node) as session:
                 return replies.parse_view(await session.run(replies.view_command(asked)), asked)
 
         async def note(node: str, asked: Sequence[str]) -> None:
-            read = partial(look, node, asked)
-            found[node] = await self._answer(lambda: once_per_dry_run(("view", node, *asked), read))
+            read = partial(read_view, node, asked)
+            views[node] = await self._answer(lambda: once_per_dry_run(("view", node, *asked), read))
 
         async with trio.open_nursery() as nursery:
-            for node in (one.name for one in survey.cluster.nodes if one.online):
-                own = [one for one in survey.guests or () if one.node == node]
+            for node in (node.name for node in survey.cluster.nodes if node.online):
+                own = [guest for guest in survey.guests or () if guest.node == node]
                 if facts.is_this_host(node):
                     nursery.start_soon(
                         note, node, places.questions(survey.guests or ()) + places.server_questions()
                     )
                 elif asked := places.questions(own):
                     nursery.start_soon(note, node, asked)
-        return found
+        return views
 
     async def _answer(self, work: Callable[[], Awaitable[T]]) -> T | str:
+        """Run a query within the time limit, and return its result, or a text that says why it has failed."""
         with trio.move_on_after(self.seconds):
             try:
                 return await work()

@@ -11,13 +11,13 @@ NAME = "replication"
 
 
 def jobs_of(facts: StopFacts) -> list[ReplicationJob]:
-    """Those from and to the host, if it is a member."""
+    """Return the replication jobs from and to the host. Empty if it is no node of the cluster."""
     survey = facts.node_survey
     return [job for job in survey.replication or () if job.involves(facts.name)] if survey else []
 
 
 def deletion(jobs: list[ReplicationJob]) -> str:
-    """The command that removes them, and what it costs."""
+    """Return the end of a sentence with the command that deletes these jobs, and the data that this costs."""
     text = "`pvesr delete JOBID`, which also deletes their replicas."
     if disabled := listed([job.id for job in jobs if job.disabled]):
         text += f" The replica of a disabled job ({disabled}) can have newer data, so save what you need."
@@ -25,6 +25,10 @@ def deletion(jobs: list[ReplicationJob]) -> str:
 
 
 def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Check how stopping the node affects its replication jobs. None if there is nothing to report.
+
+    It blocks if a node that leaves may have the only copy of a guest, or has jobs that must be removed first.
+    """
     survey, cluster, name = facts.node_survey, facts.cluster, facts.name
     if survey is None or cluster is None or facts.is_only_struck_out(stop_request):
         return None
@@ -52,7 +56,7 @@ def replication(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         names = listed([str(vmid) for vmid in sorted(last)])
         message = f"{name} may have the only copy of these guests, whose node is offline: {names}."
         advice = "Bring their node back, or recover them from their replicas first."
-        guests = tuple(one for one in survey.guests or () if one.vmid in last)
+        guests = tuple(guest for guest in survey.guests or () if guest.vmid in last)
         return evolve(blocked(NAME, message, evidence, advice), guests=guests)
     if jobs and stop_request.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove a replica while its node is online.

@@ -1,4 +1,4 @@
-"""Runs votes.sh and view.sh on a member, and parses what they print. Errors are `ClusterFailed`."""
+"""Builds the commands for votes.sh and view.sh, and parses what they print. Errors are `ClusterFailed`."""
 
 import re
 from collections.abc import Sequence
@@ -19,16 +19,18 @@ _VIEW = FUNCTIONS + files(__package__).joinpath("view.sh").read_text()
 
 @frozen(kw_only=True)
 class Votes:
+    """The votes and the QDevice, as corosync reports them."""
+
     spare: int
     """How many of the present votes the quorum does not need."""
     qdevice: bool = False
-    """One is configured. The API only shows it if its service runs on the node that answers."""
+    """Whether a QDevice is configured. The API only shows it if its service runs on the node that answers."""
     qdevice_voters: frozenset[int] = frozenset()
     """The IDs of the nodes that get its vote."""
     qdevice_route: tuple[str, ...] = ()
     """The name and the addresses of its server."""
     qdevice_routers: tuple[str, ...] = ()
-    """The first ones on the way there."""
+    """The first routers on the way to its server."""
 
 
 @frozen(kw_only=True)
@@ -41,33 +43,39 @@ class NodeView(NodeLayout):
 
 
 def votes_command() -> str:
+    """Return the command that prints corosync's votes and the state of its QDevice."""
     return shell(_VOTES)
 
 
 def parse_votes(done: Completed) -> Votes:
-    found = named_facts(done)
-    present, needed = "".join(found["present"]), "".join(found["needed"])
+    facts = named_facts(done)
+    present, needed = "".join(facts["present"]), "".join(facts["needed"])
     if not (present.isdecimal() and needed.isdecimal()):
         raise ClusterFailed("corosync did not report its votes")
     return Votes(
         spare=int(present) - int(needed),
-        qdevice=bool(found["qdevice"]),
-        qdevice_voters=frozenset(int(one) for one in found["voter"] if one.isdecimal()),
-        qdevice_route=tuple(dict.fromkeys(filter(None, found["route"]))),
-        qdevice_routers=tuple(dict.fromkeys(found["router"])),
+        qdevice=bool(facts["qdevice"]),
+        qdevice_voters=frozenset(int(voter) for voter in facts["voter"] if voter.isdecimal()),
+        qdevice_route=tuple(dict.fromkeys(filter(None, facts["route"]))),
+        qdevice_routers=tuple(dict.fromkeys(facts["router"])),
     )
 
 
 def view_command(asked: Sequence[str]) -> str:
+    """Return the command that prints a node's addresses, mounts and use of Ceph, and resolves paths.
+
+    An entry that begins with `host:` is resolved as a host name.
+    """
     return shell(_VIEW, *asked)
 
 
 def parse_view(done: Completed, asked: Sequence[str]) -> NodeView:
-    found = named_facts(done)
-    by_number = {str(number): one for number, one in enumerate(asked)}
+    """Parse the output of `view_command` for the same `asked` paths and host names."""
+    facts = named_facts(done)
+    by_number = {str(number): query for number, query in enumerate(asked)}
 
     def answers(fact: str) -> list[tuple[str, str]]:
-        lines = (line.partition(" ") for line in found[fact])
+        lines = (line.partition(" ") for line in facts[fact])
         return [(by_number[number], value) for number, _, value in lines if number in by_number]
 
     hosts: dict[str, frozenset[str]] = {}
@@ -75,23 +83,24 @@ def parse_view(done: Completed, asked: Sequence[str]) -> NodeView:
         name = host.removeprefix("host:")
         hosts[name] = hosts.get(name, frozenset()) | set(line.split()[:1])
     return NodeView(
-        runs_ceph=bool(found["ceph"]),
-        addresses=frozenset(re.findall(r" inet6? ([0-9a-f.:]+)", "\n".join(found["address"]))),
-        neighbours=dict(re.findall(r"(?m)^(\S+) .*lladdr (\S+)", "\n".join(found["neighbour"]))),
+        runs_ceph=bool(facts["ceph"]),
+        addresses=frozenset(re.findall(r" inet6? ([0-9a-f.:]+)", "\n".join(facts["address"]))),
+        neighbours=dict(re.findall(r"(?m)^(\S+) .*lladdr (\S+)", "\n".join(facts["neighbour"]))),
         hosts=hosts,
         paths=dict(answers("path")),
-        existing=frozenset(one for one, _ in answers("exists")),
-        mounts=dict(_mount(line) for line in found["mount"] if line),
+        existing=frozenset(path for path, _ in answers("exists")),
+        mounts=dict(_mount(line) for line in facts["mount"] if line),
     )
 
 
 def _mount(line: str) -> tuple[str, Mount]:
+    """Parse a line of findmnt into its mount point, and the source, type and server address of the mount."""
     target, source, kind, options = map(_unescape, [*line.split(" "), "", "", ""][:4])
     address = re.search(r"(?:^|,)addr=([^,%]+)", options)
     return target, Mount(source, kind, address[1] if address else "")
 
 
 def _unescape(text: str) -> str:
-    """findmnt writes spaces and all bytes outside ASCII as codes."""
+    """Decode the hexadecimal escapes that findmnt writes for spaces and for all bytes outside ASCII."""
     raw = re.sub(rb"\\x([0-9a-f]{2})", lambda code: bytes([int(code[1], 16)]), text.encode(errors="replace"))
     return raw.decode(errors="replace")

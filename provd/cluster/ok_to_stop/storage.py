@@ -26,7 +26,10 @@ class Provided:
 
 
 def provided(places: Places) -> Sequence[Provided]:
-    """Also those whose server provd cannot tell from the node and its guests."""
+    """Return the storages and directories that the node or its guests provide, each with its uses.
+
+    It includes those whose server provd cannot tell from the node and its guests.
+    """
     facts, found = places.facts, dict[tuple[str, Place], Provided]()
     for storage in places.storages.values():
         place = places.of_server(storage, facts.name)
@@ -45,28 +48,33 @@ def provided(places: Places) -> Sequence[Provided]:
 
 
 def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
+    """Check whether any guest in the cluster depends on a storage that goes away with the node."""
     if (survey := facts.node_survey) is None or stop_request.given_up is None:
         return None
     if survey.storages is None:
         return facts.unreadable(NAME, "provd could not read the storage configuration.", "storages")
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
     every = provided(places)
-    stopping = {one.vmid for one in plan.stopping} | {
-        one.vmid for one in facts.guests if stop_request.gives_up(one.vmid)
+    stopping = {guest.vmid for guest in plan.stopping} | {
+        guest.vmid for guest in facts.guests if stop_request.gives_up(guest.vmid)
     }
     gone = [
-        one for one in every if one.place.on_node or (one.place.guest and one.place.guest.vmid in stopping)
+        share
+        for share in every
+        if share.place.on_node or (share.place.guest and share.place.guest.vmid in stopping)
     ]
-    if problems := [check for one in gone if (check := _problem(places, plan, one)) is not None]:
-        return _joined(problems)
+    if problems := [check for share in gone if (check := _problem(places, plan, share)) is not None]:
+        return _merged(problems)
     if unread := _unread(facts):
         message = f"provd could not read which guests depend on the storage of {facts.name}."
         return unknown(NAME, message, unread, "Run `provd cluster check`, and check again.")
-    notes = [_note(places, plan, one) for one in gone]
-    has_stopping = any(one.status != "stopped" for one in facts.guests if one.vmid in stopping)
+    notes = [_note(places, plan, share) for share in gone]
+    has_stopping = any(guest.status != "stopped" for guest in facts.guests if guest.vmid in stopping)
     if has_stopping or facts.view is None:
-        notes += [_doubt(facts, one) for one in every if one.place.unknown_server]
-    pinned = [f"{one.id} ({one.kind})" for one in survey.storages if any(map(facts.is_this_host, one.nodes))]
+        notes += [_doubt(facts, share) for share in every if share.place.unknown_server]
+    pinned = [
+        f"{pool.id} ({pool.kind})" for pool in survey.storages if any(map(facts.is_this_host, pool.nodes))
+    ]
     if pinned and stop_request.purpose is Purpose.REBUILD:
         notes.append(
             f"Storage {listed(pinned)} is restricted to nodes that include {facts.name}. It works again "
@@ -79,82 +87,103 @@ def storage(stop_request: StopRequest, facts: StopFacts) -> Check | None:
 
 
 def shares(stop_request: StopRequest, facts: StopFacts) -> Check | None:
-    """It is a check of its own, because whoever gives up a guest has not given up any backups."""
+    """Return a blocking check if erasing the node loses a backup storage that it or a guest serves, or None.
+
+    It is a check of its own, because whoever discards a guest has not discarded any backups.
+    """
     if facts.node_survey is None or not stop_request.erases or stop_request.given_up is None:
         return None
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
-    lost = [one for one in provided(places) if one.has_backups and _is_lost(places, plan, one.place)]
-    message = " ".join(f"{_fate(places, plan, one)} It is a storage for backups." for one in lost)
+    lost = [share for share in provided(places) if share.has_backups and _is_lost(places, plan, share.place)]
+    message = " ".join(f"{_outcome(places, plan, share)} It is a storage for backups." for share in lost)
     return blocked("shares", message, advice="Copy them, and disable the storage.") if lost else None
 
 
-def _problem(places: Places, plan: GuestPlan, one: Provided) -> Check | None:
-    facts, is_lost = places.facts, _is_lost(places, plan, one.place)
-    fate = _fate(places, plan, one)
-    at_risk = [use.guest for use in one.uses if use.is_open or (is_lost and use.is_data)]
-    safe = [*plan.shut_down, *(plan.sitting_out if one.place.on_node or not is_lost else ())]
+def _problem(places: Places, plan: GuestPlan, share: Provided) -> Check | None:
+    """Return a failing check if guests use a storage that goes away, or if that is unknown.
+
+    Otherwise None.
+    """
+    facts, is_lost = places.facts, _is_lost(places, plan, share.place)
+    outcome = _outcome(places, plan, share)
+    at_risk = [use.guest for use in share.uses if use.is_open or (is_lost and use.is_data)]
+    safe = [*plan.shut_down, *(plan.sitting_out if share.place.on_node or not is_lost else ())]
     at_risk = [guest for guest in at_risk if guest not in safe]
-    if users := tuple(dict.fromkeys(it for it in at_risk if not places.stop_request.gives_up(it.vmid))):
+    if users := tuple(
+        dict.fromkeys(guest for guest in at_risk if not places.stop_request.gives_up(guest.vmid))
+    ):
         advice = "Move their data to another storage" + ("." if is_lost else ", or shut them down.")
         return evolve(
-            blocked(NAME, f"{fate} These guests use it: {_placed(users)}.", advice=advice), guests=users
+            blocked(NAME, f"{outcome} These guests use it: {_placed(users)}.", advice=advice), guests=users
         )
     if facts.configs is None and facts.node_survey is not None and facts.node_survey.guests:
         advice = "Run `provd cluster connect`, or make sure that no guest uses it."
-        return unknown(NAME, f"{fate} provd needs its SSH key to list the guests that use it.", advice=advice)
+        return unknown(
+            NAME, f"{outcome} provd needs its SSH key to list the guests that use it.", advice=advice
+        )
     return None
 
 
 def _is_lost(places: Places, plan: GuestPlan, place: Place) -> bool:
-    """The data of a file server in a guest is lost with that guest."""
+    """Whether the data in this place is lost for good.
+
+    That of a file server in a guest is lost with the guest.
+    """
     if place.guest is None:
         return places.is_lost(place)
     if place.guest in plan.sitting_out:
         return False
-    moves = any(one.guest.vmid == place.guest.vmid and one.way is not Way.STAYS for one in plan.moves)
+    moves = any(move.guest.vmid == place.guest.vmid and move.way is not Way.STAYS for move in plan.moves)
     is_removed = places.stop_request.purpose is Purpose.REMOVAL
     return places.stop_request.leaves and not moves and (is_removed or not loses_nothing(places, place.guest))
 
 
-def _fate(places: Places, plan: GuestPlan, one: Provided) -> str:
-    name, server = places.facts.name, one.place.guest
+def _outcome(places: Places, plan: GuestPlan, share: Provided) -> str:
+    """Return a sentence that says where a storage is, and what becomes of it when the node stops."""
+    name, server = places.facts.name, share.place.guest
     where = f"is served by guest {server.label}, which stops with {name}" if server else f"is on {name}"
-    if not _is_lost(places, plan, one.place):
+    if not _is_lost(places, plan, share.place):
         effect = "so it is not available meanwhile" if server else f"so it is not shared while {name} is away"
     else:
         effect = (
             "and its data may be erased" if places.stop_request.erases else "and leaves the cluster with it"
         )
-    return f"{capitalized(one.title)} {where}, {effect}."
+    return f"{capitalized(share.title)} {where}, {effect}."
 
 
-def _note(places: Places, plan: GuestPlan, one: Provided) -> str:
+def _note(places: Places, plan: GuestPlan, share: Provided) -> str:
+    """Return a warning that says what becomes of a storage, and which guests cannot start without it."""
     users = [
-        use.guest for use in one.uses if use.is_data and not places.stop_request.gives_up(use.guest.vmid)
+        use.guest for use in share.uses if use.is_data and not places.stop_request.gives_up(use.guest.vmid)
     ]
     waiting = f" These guests cannot start without it: {_placed(users)}." if users else ""
-    return _fate(places, plan, one) + waiting
+    return _outcome(places, plan, share) + waiting
 
 
-def _doubt(facts: StopFacts, one: Provided) -> str:
+def _doubt(facts: StopFacts, share: Provided) -> str:
+    """Return the sentence that provd cannot tell whether a storage's server is the node or its guest."""
     suspect = f"a guest of {facts.name}" if facts.view is not None else facts.name
-    return f"provd cannot tell whether {one.place.unknown_server}, which serves {one.title}, is {suspect}."
+    return (
+        f"provd cannot tell whether {share.place.unknown_server}, which serves {share.title}, is {suspect}."
+    )
 
 
 def _unread(facts: StopFacts) -> str:
+    """Return why the guests' configurations or the nodes' reports could not be read, or an empty string."""
     reasons: Mapping[str, object] = {"the configurations of the guests": facts.configs, **facts.views}
     return "; ".join(f"{what}: {reason}" for what, reason in reasons.items() if isinstance(reason, str))
 
 
 def _placed(guests: Sequence[Guest]) -> str:
-    return listed(list(dict.fromkeys(f"{one.described} on {one.node}" for one in guests)), 20)
+    """Return one phrase that names each guest with its node."""
+    return listed(list(dict.fromkeys(f"{guest.described} on {guest.node}" for guest in guests)), 20)
 
 
-def _joined(checks: Sequence[Check]) -> Check:
-    """The report has one check of each name."""
+def _merged(checks: Sequence[Check]) -> Check:
+    """Merge the messages, advice and guests of checks into the first. A report has one of each name."""
     return evolve(
         checks[0],
-        message=" ".join(dict.fromkeys(one.message for one in checks)),
-        advice=" ".join(dict.fromkeys(one.advice for one in checks)),
-        guests=tuple(dict.fromkeys(guest for one in checks for guest in one.guests)),
+        message=" ".join(dict.fromkeys(check.message for check in checks)),
+        advice=" ".join(dict.fromkeys(check.advice for check in checks)),
+        guests=tuple(dict.fromkeys(guest for check in checks for guest in check.guests)),
     )

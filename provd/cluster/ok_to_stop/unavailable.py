@@ -16,10 +16,10 @@ from provd.store.recovery import failback
 from provd.store.updates import pending
 
 ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE)
-"""Two members that are emptied at once would move their guests to each other."""
+"""The operations that run one after the other. Two nodes that are drained at once would swap their guests."""
 
 WAITS_FOR_CEPH = "hold_ceph"
-"""A return overtakes an operation in this step, which has moved its guests and may wait for that return."""
+"""The step in which a failback overtakes an operation, which has moved its guests and may wait for it."""
 
 HA_FOLLOWS_WITHIN = timedelta(minutes=2)
 """How long HA may still show a maintenance that provd has ended. 19 s were measured."""
@@ -27,37 +27,45 @@ HA_FOLLOWS_WITHIN = timedelta(minutes=2)
 
 @frozen(kw_only=True)
 class Away:
-    """What provd's database knows. The cluster adds the nodes in HA maintenance."""
+    """The nodes that the cluster cannot count on, and the protected copies, according to provd's database.
+
+    The cluster adds the nodes in HA maintenance.
+    """
 
     changing: frozenset[str] = frozenset()
-    """Running operations add, remove or restart them. They come back by themselves, so others wait."""
+    """The nodes that running operations add, remove or reboot.
+
+    They come back by themselves, so others wait.
+    """
     returning: frozenset[str] = frozenset()
-    """Running operations have removed them, and add them again."""
+    """The nodes that running operations have removed, and add again."""
     in_maintenance: frozenset[str] = frozenset()
-    """An operator can switch them off at any time. They do not come back by themselves."""
+    """The nodes that an operator can switch off at any time. They do not come back by themselves."""
     closed: frozenset[str] = frozenset()
-    """provd has put them into HA maintenance, and moves no guests to them."""
+    """The nodes that provd has put into HA maintenance. It moves no guests to them."""
     reopened: frozenset[str] = frozenset()
-    """provd has just ended their HA maintenance."""
+    """The nodes whose HA maintenance provd has just ended."""
     outdated: frozenset[str] = frozenset()
-    """They have pending updates."""
+    """The nodes that have pending updates."""
     suspended_jobs: frozenset[str] = frozenset()
     """The replication jobs that provd has disabled only while their target is away."""
     set_aside: frozenset[tuple[str, int]] = frozenset()
-    """Hosts, each with one of its former or restored guests of which provd has set a copy aside."""
+    """Hosts, each with one of its former or restored guests of which provd protects a copy."""
     without_copy: frozenset[tuple[str, int]] = frozenset()
-    """Those of them whose host only lists the step, because the node with the copy is no host."""
+    """The entries of `set_aside` whose host only lists the step, because the node with the copy is no host.
+    """
     paused_replicas: frozenset[tuple[str, int]] = frozenset()
     """Nodes, each with a guest whose job to it provd has removed for now."""
     old_volumes: frozenset[tuple[str, int, OldVolume]] = frozenset()
     """Hosts, each with a rescued guest and a volume that it has left there."""
     receiving: frozenset[str] = frozenset()
-    """A rescue still brings guests up on them, so they must not go away."""
+    """The nodes on which a rescue still brings guests up, so that they must not go away."""
     sitting_out: frozenset[int] = frozenset()
     """The guests that provd has shut down for an installation, and has not brought back."""
 
     @classmethod
     def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":
+        """Read the unavailable nodes and the protected copies, ignoring the operation `except_for`."""
         return cls(
             changing=departures.changing(db, except_for=except_for),
             returning=departures.returning(db),
@@ -75,7 +83,10 @@ class Away:
         )
 
     def __or__(self, later: "Away") -> "Away":
-        """For an answer of the cluster from between two readings, which can still show the earlier one."""
+        """Merge this reading with a later one, keeping the nodes and jobs that were busy in either.
+
+        An answer of the cluster from between the two readings can still show the earlier state.
+        """
         return Away(
             changing=self.changing | later.changing,
             returning=self.returning | later.returning,
@@ -93,7 +104,7 @@ class Away:
         )
 
     def takes_no_guests(self, node: str) -> str:
-        """Why a rescue must not use this member. Empty: it may."""
+        """Return why a rescue must not put guests on this node, or an empty string if it may."""
         if not without([node], self.closed | self.in_maintenance):
             return f"{node} is in maintenance"
         return "" if without([node], self.changing) else f"an operation restarts or removes {node}"
@@ -108,30 +119,39 @@ class Away:
 
 
 def without(names: Collection[str], others: Collection[str]) -> frozenset[str]:
-    """Hosts have names in lower case, but nodes need not."""
+    """Return the `names` that are not among the `others`, ignoring case.
+
+    Hosts have names in lower case, but nodes need not.
+    """
     excluded = {name.lower() for name in others}
     return frozenset(name for name in names if name.lower() not in excluded)
 
 
 def why_takes_no_guest(db: Db, node: str, rescue: Operation) -> str:
-    """An operation on the member counts if it came first. A later one waits for the rescue at the gate."""
-    for one in operations.active(db):
-        if one.id < rescue.id and one.hostname == node.lower():
-            return f"{node} is busy with {one.noun} {one.id}. Wait for it, or cancel it first"
+    """Return why this rescue must not put a guest on the node, or an empty string if it may.
+
+    An operation on the node counts if it came first. A later one waits for the rescue at the gate.
+    """
+    for operation in operations.active(db):
+        if operation.id < rescue.id and operation.hostname == node.lower():
+            return f"{node} is busy with {operation.noun} {operation.id}. Wait for it, or cancel it first"
     return Away.read(db, except_for=rescue.id).takes_no_guests(node)
 
 
 def earlier_turn(db: Db, operation: Operation) -> str:
-    """Names the update or maintenance that has to end before this one. Empty: there is none."""
-    queue = [one for one in operations.active(db) if one.kind in ONE_AT_A_TIME]
+    """Return a message that names the operation which has to end before this one, or an empty string.
+
+    Only the kinds in `ONE_AT_A_TIME` wait for each other.
+    """
+    queue = [other for other in operations.active(db) if other.kind in ONE_AT_A_TIME]
     first = queue[0]
     running = {step.name for step in steps.of(db, first.id) if step.started_at and not step.ended_at}
     if operation.kind is Kind.RETURN and WAITS_FOR_CEPH in running:
-        first = next(one for one in queue if one.kind is Kind.RETURN)
+        first = next(other for other in queue if other.kind is Kind.RETURN)
     return "" if first.id == operation.id else f"waiting for {first.noun} {first.id} of {first.hostname}"
 
 
 def earlier_ceph_turn(db: Db, operation: Operation) -> str:
-    """Like `earlier_turn`, for the nodes that run Ceph."""
+    """Return a message that names the nodes of earlier operations that Ceph must have back first, or ""."""
     nodes = safeguards.earlier_ceph_nodes(db, operation.id)
     return f"waiting until Ceph has {', '.join(nodes)} back" if nodes else ""

@@ -21,36 +21,44 @@ class Dependent:
     qdevice: bool = False
     nodes: frozenset[str] = frozenset()
     reasons: tuple[str, ...] = ()
-    """A clause for each."""
+    """A clause for each of them that says how it depends on the node."""
 
     def taken_from(self, cluster: Cluster) -> Cluster:
+        """Return the cluster with the dependent nodes and QDevice marked as offline."""
         has_qdevice = cluster.qdevice_online and not self.qdevice
         return evolve(cluster, qdevice_online=has_qdevice).with_off(self.nodes)
 
 
 def dependent(stop_request: StopRequest, facts: StopFacts) -> Dependent:
-    """A guest that migrates runs again before the node goes, even if it restarts for that."""
+    """Return the votes that go away with the node: a QDevice on or behind it, and nodes that are its guests.
+
+    A guest that migrates does not count. It runs again before the node goes, even if it restarts for that.
+    """
     if facts.rest is None or not facts.is_online:
         return Dependent()
     places, plan = Places(stop_request, facts), plan_guests(stop_request, facts)
-    moving = {one.guest.vmid for one in plan.moves if one.way is not Way.STAYS}
-    moving |= {one.vmid for one in plan.busy}
+    moving = {move.guest.vmid for move in plan.moves if move.way is not Way.STAYS}
+    moving |= {guest.vmid for guest in plan.busy}
 
     def stopping_guest(found: Iterable[Place]) -> str:
-        for guest in filter(None, (one.guest for one in found)):
+        """Describe the first guest behind these places that runs and stops with the node.
+
+        Empty without one.
+        """
+        for guest in filter(None, (place.guest for place in found)):
             if guest.status != "stopped" and guest.vmid not in moving:
                 return f"guest {guest.label}, which stops with {facts.name}"
         return ""
 
     votes = facts.votes if isinstance(facts.votes, Votes) else Votes(spare=0)
-    route = [places.of_address(one, Role.QDEVICE) for one in votes.qdevice_route]
-    route += [places.of_address(one, Role.GATEWAY) for one in votes.qdevice_routers]
-    server = facts.name if any(one.on_node for one in route) else stopping_guest(route)
+    route = [places.of_address(address, Role.QDEVICE) for address in votes.qdevice_route]
+    route += [places.of_address(address, Role.GATEWAY) for address in votes.qdevice_routers]
+    server = facts.name if any(place.on_node for place in route) else stopping_guest(route)
     nested = {
         node.name: guest
         for node in facts.rest.nodes
         if node.online
-        and (guest := stopping_guest(places.of_address(one, None) for one in node.links.values()))
+        and (guest := stopping_guest(places.of_address(address, None) for address in node.links.values()))
     }
     reasons = [f"{name} is {guest}" for name, guest in nested.items()]
     if server:
@@ -59,7 +67,10 @@ def dependent(stop_request: StopRequest, facts: StopFacts) -> Dependent:
 
 
 def required(stop_request: StopRequest, facts: StopFacts) -> RequiredVotes:
-    """For facts that have passed the gate. In a cluster of two, it is less than the quorum."""
+    """Return the votes that must remain when the node stops, for facts that have passed the gate.
+
+    In a cluster of two, that is less than the quorum.
+    """
     assert facts.cluster is not None, "the gate has read it"
     lost = dependent(stop_request, facts)
     cluster = lost.taken_from(facts.cluster)

@@ -13,7 +13,10 @@ _RENAME = 'dataset="$1"; shift; for name; do zfs rename "$dataset@$name" "$datas
 
 
 async def read_datasets(run: Run, storage: StorageDefinition, vmid: int) -> dict[str, Dataset]:
-    """Return the datasets by their volume IDs, without the base of a linked clone. Raises `ClusterFailed`."""
+    """Return a guest's ZFS datasets on a storage by volume ID, with their snapshots. Raises `ClusterFailed`.
+
+    The ID of a linked clone is given without its base.
+    """
     output = await output_of(run, shell(_LIST, str(vmid), storage.pool))
     volume = rf"(?:vm|subvol|base|basevol)-{vmid}-[^/@\t]+"
     rows = re.findall(rf"(?m)^{re.escape(storage.pool)}/({volume})(?:@([^\t]+))?\t(.*)\t(.*)\t(.*)$", output)
@@ -33,5 +36,5 @@ async def read_datasets(run: Run, storage: StorageDefinition, vmid: int) -> dict
 
 
 def rename_snapshots_command(dataset: Dataset) -> str:
-    """Return the command after which no replication job takes the dataset for its replica."""
+    """Return the command that renames a dataset's replication snapshots, so that it is no job's replica."""
     return shell(_RENAME, dataset.name, *dataset.replication_snapshots)

@@ -37,7 +37,10 @@ _MOVES = (*FENCED, "migrate", "relocate")
 
 @frozen(eq=False)
 class ReplicationGuard:
-    """Its methods look before they act, can be repeated, and raise `ClusterFailed` and `SshFailed`."""
+    """Pauses, removes and resumes replication jobs, so that none overwrites newer data.
+
+    Its methods check before they act, can be repeated, and raise `ClusterFailed` and `SshFailed`.
+    """
 
     fleet: Fleet
     admin: ClusterAdmin
@@ -55,7 +58,7 @@ class ReplicationGuard:
         """
         async with self._locks[guest.vmid]:
             existing = (await ClusterView.read(self.admin)).jobs_of(guest.vmid)
-            await self._follow(guest, existing)
+            await self._update_record(guest, existing)
             if jobs := [job for job in existing if job.id in job_ids]:
                 await self.fleet.change(
                     partial(records.record_pause, host, guest, jobs, only_lists=only_lists)
@@ -78,6 +81,7 @@ class ReplicationGuard:
         limiter = trio.CapacityLimiter(AT_ONCE)
 
         async def attempt(vmid: int, action: Callable[[], Awaitable[None]]) -> None:
+            """Run an action for a guest within the limit on concurrency, and collect its error."""
             try:
                 if not waits and self._locks[vmid].locked():
                     raise ClusterFailed("provd is still looking at its volumes")
@@ -87,6 +91,7 @@ class ReplicationGuard:
                 errors.append(f"guest {vmid}: {exc}")
 
         async def pause(vmid: int) -> None:
+            """Pause the guest's risky jobs, and remove the paused ones that a migration could run."""
             if self._is_unrecorded(vmid):
                 await attempt(vmid, partial(self._adopt, vmid))
             own = [job for job in view.jobs_of(vmid) if job.id in suspects]
@@ -118,7 +123,7 @@ class ReplicationGuard:
             is_urgent = is_leaving or any(job.removing for job in self._to_remove(view, vmid))
             if guest is None or (guest.config.settings.get("lock") == "create" and not is_urgent):
                 return
-            paused = await self._follow(guest, view.jobs_of(vmid))
+            paused = await self._update_record(guest, view.jobs_of(vmid))
             assert paused is not None
             for job in self._to_remove(view, vmid, is_leaving=is_leaving):
                 options = await commands.read_job_options(run, job.id)
@@ -156,6 +161,11 @@ class ReplicationGuard:
         return errors
 
     async def _resume(self, vmid: int) -> dict[str, str]:
+        """Protect the guest's old volumes and put its jobs back, and return the errors by node.
+
+        It does nothing while the guest's node is offline, or while the guest is being restored or lacks a
+        disk.
+        """
         async with self._locks[vmid]:
             view = await ClusterView.read(self.admin)
             guest, paused = await self._guest(view, vmid), self._paused(vmid)
@@ -174,7 +184,7 @@ class ReplicationGuard:
                 storages=await guests.read_storages(partial(self._any_node.run, view.online)),
             )
             if guest:
-                await self._follow(guest, view.jobs_of(vmid))
+                await self._update_record(guest, view.jobs_of(vmid))
             elif paused:
                 await self.fleet.change(partial(records.save, evolve(paused, jobs=())))
             if reason := await volumes.why_needed():
@@ -183,6 +193,10 @@ class ReplicationGuard:
             return await self._resume_on_online_nodes(view, volumes)
 
     async def _resume_on_online_nodes(self, view: ClusterView, volumes: GuestVolumes) -> dict[str, str]:
+        """On each online node that waits for it, protect the old volumes and put the job back.
+
+        It updates the guest's unfinished steps, and returns the errors by node.
+        """
         waiting = self.fleet.store.read(records.unprotected).get(volumes.vmid, set())
         reasons, protected = [], []
         errors: dict[str, str] = {}
@@ -206,11 +220,12 @@ class ReplicationGuard:
         return errors | self._unlisted(volumes.vmid, reasons)
 
     def _unlisted(self, vmid: int, reasons: Sequence[str]) -> dict[str, str]:
+        """Return the reasons to wait under an empty node name, unless an unfinished step shows them."""
         is_hidden = any(reasons) and not self.fleet.store.read(partial(records.listed_on, vmid=vmid))
         return {"": "; ".join(filter(None, reasons))} if is_hidden else {}
 
     async def _put_back(self, view: ClusterView, volumes: GuestVolumes, target: str) -> str:
-        """Enable or create the paused job to this node. Returns why it has to wait."""
+        """Enable or create the paused job to this node. Returns why it has to wait, or an empty string."""
         paused, guest = self._paused(volumes.vmid), volumes.guest
         job = next((job for job in paused.jobs if job.target == target), None) if paused else None
         if paused is None or guest is None or job is None:
@@ -232,6 +247,7 @@ class ReplicationGuard:
         return ""
 
     def _not_yet_paused(self, vmid: int, jobs: Sequence[ReplicationJob]) -> list[ReplicationJob]:
+        """Return those of the jobs that still run, or that are not in the guest's record of paused jobs."""
         paused = self._paused(vmid) if jobs else None
         return [job for job in jobs if not ((job.disabled or job.removing) and paused and paused.job(job.id))]
 
@@ -252,7 +268,10 @@ class ReplicationGuard:
         raise ClusterFailed(f"provd cannot pause the job {jobs[0].id}: {register_advice(jobs[0].target)}")
 
     def _is_unrecorded(self, vmid: int) -> bool:
-        """Until 0.7.0, provd disabled the jobs of a guest with an unfinished step, but without a record."""
+        """Whether the guest has an unfinished step for its replication, but no record of paused jobs.
+
+        Until 0.7.0, provd disabled the jobs of a guest in that way.
+        """
         return (
             bool(self.fleet.store.read(partial(records.listed_on, vmid=vmid))) and self._paused(vmid) is None
         )
@@ -267,10 +286,10 @@ class ReplicationGuard:
                 for host in self.fleet.store.read(partial(records.listed_on, vmid=vmid))[:1]:
                     await self.fleet.change(partial(records.record_pause, host, guest, jobs))
 
-    async def _follow(
+    async def _update_record(
         self, guest: StoredGuest, existing: Sequence[ReplicationJob]
     ) -> PausedReplication | None:
-        """Bring the record up to date with the guest's node and its jobs, and return it."""
+        """Update the record of the guest's paused jobs to its present node and jobs, and return it."""
         if (before := self._paused(guest.vmid)) is None:
             return None
         is_other_guest = GuestConfig(before.settings, False).is_of(guest.config) is False
@@ -280,14 +299,20 @@ class ReplicationGuard:
         return paused
 
     def _to_remove(self, view: ClusterView, vmid: int, *, is_leaving: bool = False) -> list[ReplicationJob]:
+        """Return the guest's paused jobs that still exist and could run, and so have to be removed.
+
+        A job could run if its source is online, if HA is about to move its guest, or if that `is_leaving`.
+        """
         paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
         return [job for job in jobs if is_leaving or job.source in view.online or will_turn(view, job)]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
+        """Return the record of the guest's paused replication jobs, or None without one."""
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)
 
     async def _guest(self, view: ClusterView, vmid: int) -> StoredGuest | None:
+        """Read the guest's configuration on any online node. None if it is gone. Raises without quorum."""
         if view.cluster is None or not view.cluster.quorate:
             raise ClusterFailed("the cluster has no quorum")
         return next(
@@ -295,6 +320,7 @@ class ReplicationGuard:
         )
 
     async def _note(self, node: str, message: str) -> None:
+        """Log a replication event in the activity of the node's host."""
         host = self.fleet.store.read(partial(host_of, node=node))
         host_id = host.id if host else None
         await self.fleet.note(NewActivity(event=Event.CLUSTER_REPLICATION, message=message, host_id=host_id))

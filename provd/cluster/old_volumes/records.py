@@ -20,7 +20,7 @@ from provd.store.recovery import failback
 
 
 def unprotected(db: Db) -> dict[int, set[str]]:
-    """Return, for each guest, the nodes on which provd still has to look for old volumes, in lower case."""
+    """Return, for each guest, the nodes that provd still has to check for old volumes, in lower case."""
     nodes = defaultdict(set)
     for vmid, paused in paused_replication.by_guest(db).items():
         nodes[vmid] = {job.target.lower() for job in paused.jobs}
@@ -82,11 +82,16 @@ def record_pause(
 
 
 def save(paused: PausedReplication, change: Change) -> None:
+    """Store the record of a guest's paused replication jobs."""
     paused_replication.put(change.db, paused)
 
 
 def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
-    """Update the guest's unfinished steps, or resolve them."""
+    """Update the guest's unfinished replication steps with the reasons to wait, or resolve them.
+
+    A host's step is resolved once no job is paused and the host is `protected`. The record goes with the last
+    step.
+    """
     db, step = change.db, unfinished_steps.paused_replication_step(vmid)
     if (paused := paused_replication.by_guest(db).get(vmid)) is None:
         return
@@ -100,6 +105,7 @@ def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], chan
 
 
 def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
+    """Return the text of the unfinished step for a guest's paused replication, with the reasons to wait."""
     if jobs := ", ".join(job.id for job in paused.jobs if not job.stays_removed):
         text = (
             f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "

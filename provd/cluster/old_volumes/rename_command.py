@@ -9,5 +9,5 @@ _RENAME = files(__package__).joinpath("rename_command.sh").read_text()
 
 
 def rename_command(vmid: int, old: str, new: str) -> str:
-    """For a volume that no guest uses. It fails if the new name is taken."""
+    """Return the command that renames a volume which no guest uses. It fails if the new name is taken."""
     return shell(_RENAME, str(vmid), old, file_of(new), stem(old), stem(new))

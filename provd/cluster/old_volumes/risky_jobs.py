@@ -8,7 +8,7 @@ from provd.proxmox.admin import ClusterAdmin
 from provd.proxmox.read.probe import ClusterView
 
 FENCED = ("fence", "recovery")
-"""In these states, HA takes a service from its node, even if that node is back."""
+"""The states in which HA takes a service from its node, even if that node is back."""
 
 
 async def find_suspects(
@@ -40,15 +40,22 @@ async def find_suspects(
 
 
 def will_turn(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether HA is about to start a replica. If its master has died, it shows no `fence` before that."""
+    """Whether HA is about to start the job's guest from a replica, which reverses the job's direction.
+
+    If the HA master has died, HA shows no `fence` before that.
+    """
     state = ha_state(view, job.guest)
     return state in FENCED or (state == "started" and job.source not in view.online)
 
 
 def removal_waits(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether the removal of a job can still turn around. It then deletes the volumes on its new target."""
+    """Whether a job's pending removal can still reverse, because a node is offline or HA moves its guest.
+
+    It then deletes the volumes on its new target.
+    """
     return will_turn(view, job) or not {job.source, job.target}.issubset(view.online)
 
 
 def ha_state(view: ClusterView, vmid: int) -> str:
+    """Return the state of the guest's HA service, or an empty string if it has none."""
     return service.state if (service := view.service(vmid)) else ""

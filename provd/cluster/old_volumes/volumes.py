@@ -35,14 +35,17 @@ NEXT_NODE_SECONDS = 30.0
 
 
 def host_of(db: Db, node: str) -> Host | None:
+    """Return the registered host with this node's name, or None without one."""
     return next((host for host in hosts.everyone(db) if host.hostname == node.lower()), None)
 
 
 def register_advice(node: str) -> str:
+    """Return the advice to import a node that provd does not know as a host."""
     return f"run `provd cluster import`, so that provd knows {node}"
 
 
 def run_on_node(admin: ClusterAdmin, node: str) -> Run:
+    """Return a function that runs commands on this node, each within `COMMAND_SECONDS`."""
     return partial(admin.ask, node, seconds=COMMAND_SECONDS)
 
 
@@ -55,6 +58,7 @@ class AnyNode:
     """The node that ran the last one. It is asked first, so that a node that hangs delays only one."""
 
     async def run(self, nodes: Sequence[str], command: str) -> Completed:
+        """Run a command on the first of these nodes that answers, trying the last one to answer first."""
         *others, last = sorted(nodes, key=lambda node: node != self._answered)
         for node in others:
             with suppress(ClusterFailed, SshFailed):
@@ -62,6 +66,7 @@ class AnyNode:
         return await self._ask(last, command, COMMAND_SECONDS)
 
     async def _ask(self, node: str, command: str, seconds: float) -> Completed:
+        """Run a command on a node within the time limit, and remember that this node has answered."""
         done = await self.admin.ask(node, command, seconds=seconds)
         self._answered = node
         return done
@@ -75,7 +80,7 @@ class GuestVolumes:
     admin: ClusterAdmin
     vmid: int
     guest: StoredGuest | None
-    """None if it was deleted. Otherwise its node is online."""
+    """The guest, whose node is online, or None if it was deleted."""
     former_settings: Mapping[str, str]
     """Its configuration before its replication was paused."""
     storages: Mapping[str, StorageDefinition]
@@ -155,10 +160,12 @@ class GuestVolumes:
 
     @property
     def _pools(self) -> set[str]:
+        """The names of the ZFS storages."""
         return {name for name, storage in self.storages.items() if storage.type == "zfspool"}
 
     @property
     def _local_volumes(self) -> list[Volume]:
+        """The guest's volumes on storages that are not shared, without CD drives."""
         local = {name for name, storage in self.storages.items() if not storage.is_shared}
         volumes = self.guest.config.all_volumes() if self.guest else ()
         return [volume for volume in volumes if volume.storage in local and not volume.is_cdrom]
@@ -170,13 +177,16 @@ class GuestVolumes:
         return {name for name in names if f"-{self.vmid}-" in name}
 
     def _on(self, node: str) -> Run:
+        """Return a function that runs commands on this node."""
         return run_on_node(self.admin, node)
 
     def _recorded(self, host: Host | None) -> list[Spare]:
+        """Return the old volumes of this guest that provd has recorded on the host."""
         spares = self.fleet.store.read(lambda db: failback.old_volumes(db, host.id)) if host else []
         return [spare for spare in spares if spare.guest.vmid == self.vmid]
 
     async def _datasets(self, node: str, storages: Collection[str]) -> dict[str, Dataset]:
+        """Read the guest's ZFS datasets on these storages of a node, and return them by volume ID."""
         found: dict[str, Dataset] = {}
         for name in sorted(self._pools.intersection(storages)):
             if self.storages[name].is_on(node):
@@ -196,6 +206,7 @@ class GuestVolumes:
         return datasets, {name for name, dataset in datasets.items() if dataset.has_own_data(guids)}
 
     async def _own_snapshots(self) -> set[str]:
+        """Return the GUIDs of the ZFS snapshots of the guest's replicated volumes on its own node."""
         if self.guest is None:
             return set()
         own = await self._datasets(self.guest.node, {name.partition(":")[0] for name in self._replicated})
@@ -204,6 +215,7 @@ class GuestVolumes:
     def _record(
         self, host: Host, found: Collection[str], replicas: Collection[Spare], change: Change
     ) -> None:
+        """Record the `found` volumes as old volumes of the host, and forget the mere `replicas`."""
         for spare in replicas:
             failback.forget_volume(change.db, host.id, spare.volume.name)
         known = {without_base(spare.volume.name) for spare in failback.old_volumes(change.db, host.id)}
@@ -229,24 +241,28 @@ class GuestVolumes:
     async def _rename(
         self, host: Host, spares: Collection[Spare], datasets: Mapping[str, Dataset], used: Collection[str]
     ) -> None:
+        """Rename these old volumes and their snapshots where allowed, and record them as protected.
+
+        Raises `ClusterFailed` if the node does not list one of them afterwards.
+        """
         guests = [spare.guest for spare in spares]
-        look, names = await observe_home(self.admin, host, guests), {}
-        node = look.home.node
+        observed, names = await observe_home(self.admin, host, guests), {}
+        node = observed.home.node
         for spare in spares:
             old, new = spare.volume.name, dated(spare.volume.name, spare.guest.at)
             dataset = datasets.get(without_base(old))
-            if without_base(old) in used or look.home.has(new) or not (dataset or look.home.has(old)):
+            if without_base(old) in used or observed.home.has(new) or not (dataset or observed.home.has(old)):
                 continue
             # Under a new name and with its old snapshots, a job would delete it.
             if dataset and dataset.replication_snapshots:
                 await remains.output_of(self._on(node), rename_snapshots_command(dataset))
-            if self._may_rename(host, spare, look.home):
+            if self._may_rename(host, spare, observed.home):
                 await remains.output_of(self._on(node), rename_command(self.vmid, old, new))
                 names[old] = new
         if names:
-            look = await observe_home(self.admin, host, guests)
-        silent = {spare.volume.name for spare in spares if look.home.has(spare.volume.name) is None}
-        silent |= {old for old, new in names.items() if not look.home.has(new)}
+            observed = await observe_home(self.admin, host, guests)
+        silent = {spare.volume.name for spare in spares if observed.home.has(spare.volume.name) is None}
+        silent |= {old for old, new in names.items() if not observed.home.has(new)}
 
         def save(change: Change) -> None:
             for spare in (spare for spare in spares if spare.volume.name not in silent):
@@ -254,14 +270,19 @@ class GuestVolumes:
                 if new := names.get(spare.volume.name):
                     message = f"the old volume {spare.volume.name} on {node} is kept as {new}"
                     change.note(NewActivity(event=Event.GUEST_MOVES, message=message, host_id=host.id))
-            save_observation(change.db, host.id, look)
+            save_observation(change.db, host.id, observed)
 
         await self.fleet.change(save)
         if silent:
             storage = min(silent).partition(":")[0]
-            raise ClusterFailed(f"{node} does not list {min(silent)}{look.home.why_silent(storage)}")
+            raise ClusterFailed(f"{node} does not list {min(silent)}{observed.home.why_silent(storage)}")
 
     def _may_rename(self, host: Host, spare: Spare, home: HomeNode) -> bool:
+        """Whether it is safe to give this old volume its dated name.
+
+        It is not for a template, a volume that has that name already, or one that the guest may still refer
+        to. Outside ZFS, the volume must also not be newer than the rescue.
+        """
         name, is_on_zfs = spare.volume.name, spare.volume.name.partition(":")[0] in self._pools
         if is_template(name) or is_dated(name, spare.guest.at):  # Linked clones name their template.
             return False

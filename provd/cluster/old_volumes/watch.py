@@ -47,11 +47,13 @@ VOLUMES = _ON_THE_CLUSTER(
 
 @define(eq=False)
 class OldVolumeWatch:
+    """Schedules the checks of replication jobs, and the protection of old volumes."""
+
     guard: ReplicationGuard
     _tried_with: frozenset[str] | None = field(init=False, default=None)
-    """The nodes that were online at the last look at the jobs."""
+    """The nodes that were online at the last check of the jobs."""
     _checked_with: frozenset[str] | None = field(init=False, default=None)
-    """The same for the last look that succeeded."""
+    """The nodes that were online at the last check that succeeded."""
     _has_jobs: bool = field(init=False, default=False)
     _copied: frozenset[tuple[str, int]] = field(init=False, default=frozenset())
     """The removed jobs that the newest backup of provd has."""
@@ -60,6 +62,7 @@ class OldVolumeWatch:
 
     @property
     def scheduled_jobs(self) -> list[ScheduledJob]:
+        """The background jobs that pause risky replication jobs, and that protect volumes and resume them."""
         no_cluster = partial(cluster_deferral, self._store)
         return [
             ScheduledJob(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
@@ -73,13 +76,20 @@ class OldVolumeWatch:
         return self.guard.fleet.store
 
     def _nodes(self, *contacts: Contact) -> frozenset[str]:
+        """Return the names of the nodes whose last reading has one of these contact states."""
         readings = self._store.read_cached(node_readings.everyone)
         return frozenset(name for name, reading in readings.items() if reading.contact in contacts)
 
     def _clusters(self) -> list[str]:
+        """Return the one empty subject of the check of jobs, or none without an SSH key or a second node."""
         return [""] if self.guard.admin.key is not None and len(self._nodes(*Contact)) > 1 else []
 
     def _are_jobs_due(self, _subject: str, _record: Record) -> bool:
+        """Whether to check the replication jobs ahead of their schedule.
+
+        That is so if the online nodes have changed, or if there are jobs while a node is not online or a
+        paused one is only disabled.
+        """
         online = self._nodes(Contact.ONLINE)
         is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
         paused = self.guard.admin.paused_replication
@@ -87,7 +97,11 @@ class OldVolumeWatch:
         return online != self._tried_with or (self._has_jobs and (is_any_only_disabled or not is_whole))
 
     async def _check_jobs(self, _subject: str) -> str:
-        """A node can have returned before provd has seen that its guests were taken."""
+        """Pause the replication jobs that may overwrite newer data, and return the error or an empty string.
+
+        It backs up provd if further jobs were removed. A node can have returned before provd has seen that
+        its guests were taken.
+        """
         online = self._tried_with = self._nodes(Contact.ONLINE)
         self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
         if self._has_jobs:
@@ -109,12 +123,17 @@ class OldVolumeWatch:
         return error
 
     def _guests(self) -> list[str]:
+        """Return the guests that may have unprotected old volumes, and forget the attempts for others."""
         guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []
         self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
         return guests
 
     def _deferral(self, guest: str) -> str:
-        """An operation can still need a replica under its name."""
+        """Return why the protection of the guest's volumes has to wait, or an empty string.
+
+        It waits while their nodes are offline or have an operation, which can still need a replica under its
+        name.
+        """
         nodes = self._store.read_cached(unprotected).get(int(guest), set())
         paused = self.guard.admin.paused_replication.get(int(guest))
         ends = nodes.union(map(str.lower, paused.nodes if paused else ()))
@@ -125,12 +144,15 @@ class OldVolumeWatch:
         return "its volumes are on nodes that are not online" if is_offline else ""
 
     def _is_due(self, guest: str, _record: Record) -> bool:
+        """Whether the online nodes or the guest's paused jobs have changed since the last attempt."""
         return self._visited.get(guest) != self._situation(guest)
 
     def _situation(self, guest: str) -> tuple[frozenset[str], object]:
+        """Return the online nodes and the guest's paused jobs, whose change triggers a new attempt."""
         return self._nodes(Contact.ONLINE), self.guard.admin.paused_replication.get(int(guest))
 
     async def _protect(self, guest: str) -> str:
+        """Protect the guest's old volumes and resume its replication, and return the errors as one text."""
         self._visited[guest] = self._situation(guest)
         await self.guard.fleet.authority.require()
         return "; ".join((await self.guard.resume(int(guest))).values())

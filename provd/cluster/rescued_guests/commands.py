@@ -1,4 +1,7 @@
-"""Reads what a node still has of its rescued guests, and builds the commands of their return."""
+"""Reads what a node still has of its rescued guests, and builds the commands of their failback.
+
+All functions that read raise `ClusterFailed`.
+"""
 
 import re
 from collections.abc import Iterable, Mapping
@@ -41,15 +44,16 @@ class _JobRow:
 
 
 async def _get(run: Run, path: str) -> Answers:
+    """Run `pvesh get` for an API path, and return its JSON answer under the name `rows`."""
     # Perl prints a number that it has read from a text as a string.
     text = re.sub(r'("(?:ctime|rate)":)"([\d.]+)"', r"\1\2", await output_of(run, shell(_GET, path)))
     return Answers(text, path)
 
 
 async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping[str, int]:
-    """The volumes with the Unix time of their creation, or of a file's last change. 0: it is unknown.
+    """Map each volume of a storage on the node to the Unix time of its creation, or of a file's last change.
 
-    All functions raise `ClusterFailed`.
+    The time is 0 if it is unknown. Raises `ClusterFailed`.
     """
     if storage.is_directory and storage.storage != "local" and await read_absent(run, [storage.path]):
         raise ClusterFailed(f"{storage.path} is missing or not mounted")
@@ -74,13 +78,13 @@ async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping
 
 
 async def read_usb(run: Run) -> frozenset[str]:
-    """The ports that have a device, like `1-2`, and those devices, like `1a86:7523`."""
+    """Return the node's USB ports that have a device, like `1-2`, and those devices, like `1a86:7523`."""
     return frozenset((await output_of(run, shell(_USB))).split())
 
 
 async def read_job_options(run: Run, job: str) -> tuple[Line, ...]:
     """Return the options with which `pvesr` creates the same job again."""
-    rows = {one.id: one for one in (await _get(run, "/cluster/replication")).table(_JobRow, "rows")}
+    rows = {row.id: row for row in (await _get(run, "/cluster/replication")).table(_JobRow, "rows")}
     if (row := rows.get(job)) is None:
         raise ClusterFailed(f"the replication job {job} has just been removed")
     options = {"--schedule": row.schedule, "--rate": row.rate, "--comment": row.comment}
@@ -93,16 +97,18 @@ def remove_job_command(job: str) -> str:
 
 
 def create_job_command(job: PausedJob) -> str:
+    """Return the `pvesr` command that creates a removed replication job again, with its former options."""
     options = [f"{key}={value}" for key, value in job.options] + ([] if job.was_enabled else ["--disable=1"])
     return shell('pvesr create-local-job "$@"', job.id, job.target, *options)
 
 
 def wait_command(vmid: int) -> str:
-    """It ends when no command of provd works on the guest on this node."""
+    """Return the command that waits until no other command of provd works on the guest on this node."""
     return shell('flock "${PROVD_ROOT:-}/var/lock/provd-guest-$1" true', str(vmid))
 
 
 def shutdown_command(guest: StoredGuest, seconds: float) -> str:
+    """Return the command that shuts the guest down within `seconds`, while holding provd's lock for it."""
     script = 'flock -o "${PROVD_ROOT:-}/var/lock/provd-guest-$2" "$1" shutdown "$2" --timeout "$3"'
     return shell(script, guest.program, str(guest.vmid), str(round(seconds)))
 
@@ -114,7 +120,11 @@ def refit_command(
     moves: Mapping[str, str],
     seconds: float,
 ) -> str:
-    """`moves` has storages by key. `seconds` are for the shutdown."""
+    """Return the command that sets `lines` in a guest's configuration, and moves volumes to other storages.
+
+    A guest that runs is shut down within `seconds`, and started again. `moves` has the new storages by key.
+    `comments` are the keys whose commented-out lines are removed.
+    """
     head = (guest.program, str(guest.vmid), guest.checksum, str(round(seconds)))
     text = "\n".join(f"{key}: {value}" for key, value in lines)
     return shell(_REFIT, *head, text, " ".join(comments), *chain(*moves.items()))

@@ -1,4 +1,4 @@
-"""Records where a rescued guest comes from, and keeps that record in step with the node."""
+"""Records where a rescued guest comes from, and keeps that record in sync with the node."""
 
 from collections.abc import Collection
 from datetime import datetime
@@ -21,33 +21,36 @@ def remember_home(
     change: Change,
     host_id: HostId,
     stored: StoredGuest,
-    found: GuestCondition,
+    condition: GuestCondition,
     *,
     dropped: Collection[str],
     data_at: datetime | None,
 ) -> None:
-    """`dropped` are the keys that it leaves. `data_at` is the time of its backup or replica.
+    """Record that a guest is rescued from this host, with its configuration and the volumes that it leaves.
 
-    It can be repeated: what an earlier attempt has taken out of the configuration stays in the record.
+    `dropped` are the keys that it leaves. `data_at` is the time of its backup or replica. It can be repeated:
+    what an earlier attempt has taken out of the configuration stays in the record.
     """
     db, config, host = change.db, stored.config, hosts.get(change.db, host_id)
     records = failback.by_host(db, stored.vmid)
-    before, places = records.pop(host_id, None), {one.key: one.place for one in found.volumes}
-    comes_along = {key for key, it in places.items() if it in (Place.SHARED, Place.UNREACHABLE)} - {*dropped}
-    has_other_home = any(one.returns and is_same_guest(one, stored) for one in records.values())
+    before, places = records.pop(host_id, None), {volume.key: volume.place for volume in condition.volumes}
+    comes_along = {key for key, place in places.items() if place in (Place.SHARED, Place.UNREACHABLE)} - {
+        *dropped
+    }
+    has_other_home = any(record.returns and is_same_guest(record, stored) for record in records.values())
     guest = RescuedGuest(
         vmid=stored.vmid,
         kind=stored.kind,
-        name=found.name,
+        name=condition.name,
         at=change.at,
         data_at=data_at,
         machine=str(host.mac),
         settings={key: value for key, value in config.settings.items() if key != "cipassword"},
         left=tuple(line for line in (*config.settings.items(), *config.raw) if line[0] in dropped),
         volumes=tuple(
-            OldVolume(key=one.key, name=one.name, may_be_dead=places.get(one.key) in (None, *GONE))
-            for one in config.volumes()
-            if one.storage and not one.is_cdrom and one.key not in comes_along
+            OldVolume(key=volume.key, name=volume.name, may_be_dead=places.get(volume.key) in (None, *GONE))
+            for volume in config.volumes()
+            if volume.storage and not volume.is_cdrom and volume.key not in comes_along
         ),
         returns=not has_other_home and unfinished_steps.home_of(db, stored.vmid) in (None, host_id),
     )
@@ -56,28 +59,31 @@ def remember_home(
         if stored.node.lower() != host.hostname:
             guest = evolve(before, left=left, data_at=data_at or before.data_at)
         else:
-            waiting = [one for one in before.volumes if one.key in dict(before.left)]
-            volumes = tuple({one.name: one for one in (*waiting, *guest.volumes)}.values())
+            waiting = [volume for volume in before.volumes if volume.key in dict(before.left)]
+            volumes = tuple({volume.name: volume for volume in (*waiting, *guest.volumes)}.values())
             settings = dict(before.left) | guest.settings
             guest = evolve(guest, left=left, volumes=volumes, settings=settings, owed=before.owed)
     if before is not None:
-        names = {one.name for one in guest.volumes}
+        names = {volume.name for volume in guest.volumes}
         failback.put_spares(
-            db, host_id, before.spares(one for one in before.volumes if one.name not in names)
+            db, host_id, before.spares(volume for volume in before.volumes if volume.name not in names)
         )
     failback.put(db, host_id, guest)
 
 
 def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
-    """The guest is back with this configuration. Only what an earlier rescue has left stays in its record."""
+    """Remove a failed move from the record of a guest that is back with this configuration.
+
+    Only what an earlier rescue has left stays in its record.
+    """
     if (guest := failback.of(db, host_id).get(stored.vmid)) is None:
         return
     lines = {*stored.config.settings.items(), *stored.config.raw}
-    used = {one.name for one in stored.config.volumes()}
+    used = {volume.name for volume in stored.config.volumes()}
     guest = evolve(
         guest,
         left=tuple(line for line in guest.left if line not in lines),
-        volumes=tuple(one for one in guest.volumes if one.name not in used),
+        volumes=tuple(volume for volume in guest.volumes if volume.name not in used),
     )
     if guest.left or guest.owed != PendingUndo():
         failback.put(db, host_id, guest)
@@ -86,20 +92,21 @@ def forget_move(db: Db, host_id: HostId, stored: StoredGuest) -> None:
 
 
 def restore_record(db: Db, host_id: HostId, vmid: int, before: RescuedGuest | None) -> None:
-    """Takes `remember_home` back, for a guest that has not moved."""
+    """Undo `remember_home` for a guest that has not moved, by putting its record from `before` back."""
     failback.forget(db, host_id, vmid)
     if before is not None:
         failback.put(db, host_id, before)
-        for one in before.volumes:
-            failback.forget_spare(db, host_id, one.name)
+        for volume in before.volumes:
+            failback.forget_spare(db, host_id, volume.name)
 
 
-def save_observation(db: Db, host_id: HostId, look: HomeObservation) -> None:
+def save_observation(db: Db, host_id: HostId, observed: HomeObservation) -> None:
+    """Update the host's recorded old volumes from an observation: some are gone, and some were renamed."""
     for guest in failback.of(db, host_id).values():
-        if (now := look.verified(guest)) != guest:
+        if (now := observed.verified(guest)) != guest:
             failback.put(db, host_id, now)
     for spare in failback.spares(db, host_id):
-        now = look.verified(evolve(spare.guest, volumes=(spare.volume,)))
+        now = observed.verified(evolve(spare.guest, volumes=(spare.volume,)))
         if now.volumes != (spare.volume,):
             failback.forget_spare(db, host_id, spare.volume.name)
             failback.put_spares(db, host_id, now.spares(now.volumes))

@@ -23,18 +23,24 @@ from provd.system.ssh import Completed
 
 
 async def observe_and_save(context: Context, guest: RescuedGuest) -> HomeObservation:
-    """It saves which old volumes are gone or renamed, before a migration can use their names."""
-    look = await observe_home(context.services.admin, context.host, [guest])
-    await context.fleet.change(lambda change: save_observation(change.db, context.host_id, look))
-    return look
+    """Read the state of the guest's original node, save which old volumes are gone or renamed, and return it.
+
+    That has to be saved before a migration can use their names.
+    """
+    observed = await observe_home(context.services.admin, context.host, [guest])
+    await context.fleet.change(lambda change: save_observation(change.db, context.host_id, observed))
+    return observed
 
 
 async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volumes: Sequence[str]) -> None:
-    """Raises `ClusterFailed`, `SshFailed` and `Conflict`."""
+    """Give these old volumes on the node their dated names, so that a migration cannot destroy them.
+
+    Raises `ClusterFailed`, `SshFailed` and `Conflict`.
+    """
     names = {
-        it.volume.name: dated(it.volume.name, it.guest.at)
-        for it in _kept(context)
-        if it.volume.name in volumes
+        spare.volume.name: dated(spare.volume.name, spare.guest.at)
+        for spare in _kept(context)
+        if spare.volume.name in volumes
     }
     if not names:
         return
@@ -50,23 +56,30 @@ async def make_way(context: Context, guest: RescuedGuest, home: HomeNode, volume
 
 
 async def make_way_back(context: Context, guest: Guest) -> str:
-    """A guest that was parked can have got other names. Returns why it must not migrate back."""
-    if (record := next((one.guest for one in _kept(context) if one.guest.vmid == guest.vmid), None)) is None:
+    """Rename the old volumes that a guest's migration back to the host could destroy.
+
+    Returns why it must not migrate back, or an empty string. Its volumes can have got other names while it
+    was on another node.
+    """
+    if (
+        record := next((spare.guest for spare in _kept(context) if spare.guest.vmid == guest.vmid), None)
+    ) is None:
         return ""
     try:
-        look = await observe_and_save(context, record)
-        if (stored := look.configs.get(guest.vmid)) is None or stored.node == look.home.node:
+        observed = await observe_and_save(context, record)
+        if (stored := observed.configs.get(guest.vmid)) is None or stored.node == observed.home.node:
             return ""
-        kept = {one.volume.name for one in _kept(context)}
-        volumes, obstacle = storage_route.in_the_way(stored, look.home, storage_route.Route(), kept)
+        kept = {spare.volume.name for spare in _kept(context)}
+        volumes, obstacle = storage_route.in_the_way(stored, observed.home, storage_route.Route(), kept)
         if not obstacle:
-            await make_way(context, record, look.home, volumes)
+            await make_way(context, record, observed.home, volumes)
     except (ClusterFailed, SshFailed, Conflict) as exc:
         return str(exc)
     return obstacle
 
 
 def _kept(context: Context) -> list[Spare]:
+    """Return the old volumes that provd has recorded on the operation's host."""
     return context.store.read(lambda db: failback.old_volumes(db, context.host_id))
 
 

@@ -14,10 +14,11 @@ from provd.domain.text.wording import listed, size
 from provd.proxmox.read.guests import StorageDefinition, StoredGuest
 
 SPARE_PERCENT = 5
-"""So much of the free space of a storage is left to the guests that it has."""
+"""The share of a storage's free space that is reserved for the guests that it has."""
 
 
 def usable(free: int) -> int:
+    """Return the bytes of this free space that a restore may use, which is all but `SPARE_PERCENT`."""
     return free * (100 - SPARE_PERCENT) // 100
 
 
@@ -35,10 +36,13 @@ class RestoreCandidate:
     free: Mapping[str, int] = field(factory=dict)
     """The usable bytes of each storage that has answered."""
     enlarged: Mapping[str, int] = field(factory=dict)
-    """New sizes by the key in the backup."""
+    """Larger sizes for volumes that were too small, by their key in the backup."""
 
     def ordinary(self) -> Recipe:
-        """Return the restore of Proxmox VE, with spare copies beside survivors. Raises `ClusterFailed`."""
+        """Return the recipe for the standard restore of Proxmox VE, which restores all volumes of the backup.
+
+        Volumes that have survived get a temporary copy beside them. Raises `ClusterFailed`.
+        """
         if self.guest.kind == "lxc":
             return self._for_container({})
         return recipes.for_machine(self.guest, self.backup, self.storages, self.present)
@@ -50,7 +54,10 @@ class RestoreCandidate:
         return recipes.for_single_disks(self.guest, self.backup, self.storages, self.present)
 
     def best(self) -> Recipe:
-        """Return the ordinary recipe, unless one of its temporary copies is known to lack room."""
+        """Return the ordinary recipe, unless one of its temporary copies is known to lack space.
+
+        Then a VM restores only its lost disks, and a container puts the copy on another storage, if possible.
+        """
         recipe = self.ordinary()
         if self.guest.kind != "lxc":
             fits = not any(self._is_short(recipe, copy.storage) for copy in recipe.temporary)
@@ -65,7 +72,10 @@ class RestoreCandidate:
         return recipe
 
     def other_storages(self) -> list[str]:
-        """Return those that can take a container's spare copy. A directory is often on the root disk."""
+        """Return the node's storages that can take a container's temporary copy. It is empty for a VM.
+
+        Directories come last, because they are often on the root disk.
+        """
         storages = sorted(self.defined.values(), key=lambda storage: (storage.is_directory, storage.storage))
         return [
             storage.storage
@@ -108,19 +118,20 @@ class RestoreCandidate:
             full = [volume for volume in full if volume in [_holder(recipe, path) for path in paths]]
         elif (most := most_data(self.backup)) is not None:
             full = [volume for volume in full if volume.size < most] or full
-        left = {storage: free - recipe.needs(storage) for storage, free in self.free.items()}
+        remaining = {storage: free - recipe.needs(storage) for storage, free in self.free.items()}
         sizes = {}
         for volume in sorted(full, key=lambda volume: volume.size):
             wanted = volume.size * (4 if volume.is_guessed else 2)
-            more = min(wanted - volume.size, left.get(volume.storage, 0)) // MIB * MIB
+            more = min(wanted - volume.size, remaining.get(volume.storage, 0)) // MIB * MIB
             if volume.most_data and volume.size < volume.most_data <= self.free.get(volume.storage, 0):
                 sizes[volume.key] = wanted  # The whole backup fits, whatever the sizes are.
             elif more > volume.size // 20:
                 sizes[volume.key] = volume.size + more
-                left[volume.storage] -= more
+                remaining[volume.storage] -= more
         return sizes
 
     def _for_container(self, places: Mapping[str, str]) -> Recipe:
+        """Return the container's recipe, with temporary copies on the storages that `places` has by key."""
         return recipes.for_container(
             self.guest,
             self.backup,
@@ -132,6 +143,7 @@ class RestoreCandidate:
         )
 
     def _is_short(self, recipe: Recipe, storage: str) -> bool:
+        """Whether the recipe is known to need more space on this storage than is free."""
         return storage in self.free and recipe.needs(storage) > self.free[storage]
 
 

@@ -18,9 +18,13 @@ def restore_command(
     ejected: Iterable[str],
     unused: Iterable[str],
 ) -> str:
-    """`dropped` and `ejected` are keys. `unused` are the volumes that it lists as such afterwards."""
+    """Return the command that runs restore.sh, which restores the guest's volumes according to the recipe.
+
+    `dropped` and `ejected` are the keys of the disks to leave out and of the CD drives to empty. `unused` are
+    the volumes that the guest lists as unused afterwards.
+    """
     taken, moves = (map("=".join, pairs.items()) for pairs in (recipe.taken, recipe.moves))
-    kept = [one.name for one in guest.disks if one.storage and one.key not in {*recipe.taken, *dropped}]
+    kept = [disk.name for disk in guest.disks if disk.storage and disk.key not in {*recipe.taken, *dropped}]
     lists = (sorted(recipe.storages), taken, recipe.spare, moves, dropped, ejected, unused, kept)
     return shell(
         _SCRIPT,
@@ -34,8 +38,10 @@ def restore_command(
 
 
 def settle_command(vmid: int) -> str:
+    """Return the command that waits for a running restore of the guest, and undoes an interrupted one."""
     return shell(_SCRIPT, "settle", str(vmid))
 
 
 def progress_command(vmid: int) -> str:
+    """Return the command that prints the last lines of the log of the guest's restore."""
     return shell(_SCRIPT, "progress", str(vmid))

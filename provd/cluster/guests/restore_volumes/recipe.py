@@ -32,40 +32,44 @@ class Allocation:
     """A volume that a recipe creates."""
 
     key: str
-    """In the backup."""
+    """Its key in the backup."""
     storage: str
     needs: int
     """The bytes that it can take on its storage."""
     is_temporary: bool = False
     size: int = 0
-    """This and the next fields are only set for a container. 0 means no limit."""
+    """Its size in bytes, or 0 for no limit. This and the next fields are only set for a container."""
     path: str = ""
     may_grow: bool = False
-    """Its former size does not tell how much space its files need."""
+    """Whether it may be enlarged, because its former size does not tell how much space its files need."""
     is_guessed: bool = False
-    """It had no limit."""
+    """Whether its size is a guess, because it had no limit."""
     most_data: int | None = None
     """On thin storage, the bytes that all volumes of the backup can take together, if that is known."""
 
 
 @frozen(kw_only=True)
 class Recipe:
+    """The command line of a restore, and what becomes of each volume that it creates."""
+
     words: Sequence[str]
     storages: Collection[str]
-    """All that it writes to."""
+    """All storages that it writes to."""
     taken: Mapping[str, str]
     """The key in the backup, for each of today's keys that gets a new volume."""
     spare: Sequence[str]
-    """Keys in the backup."""
+    """The keys in the backup whose volumes are freed after the restore."""
     moves: Mapping[str, str] = field(factory=dict)
     """The storage to which a disk goes afterwards, by its key in the backup."""
     allocations: Sequence[Allocation] = ()
 
     @property
     def temporary(self) -> list[Allocation]:
+        """The volumes that the restore creates only temporarily."""
         return [volume for volume in self.allocations if volume.is_temporary]
 
     def needs(self, storage: str) -> int:
+        """Return the most bytes that the restore can take on this storage."""
         volumes = [volume for volume in self.allocations if volume.storage == storage]
         limits = [volume.most_data for volume in volumes if volume.most_data]
         return min([sum(volume.needs for volume in volumes), *limits])
@@ -81,14 +85,17 @@ def for_container(
     spare_on: Mapping[str, str] = MappingProxyType({}),
     enlarged: Mapping[str, int] = MappingProxyType({}),
 ) -> Recipe:
-    """Each mount point in the archive gets a new volume, or its files would fill the root disk.
+    """Return the `pct restore` recipe for the keys in `storages`.
 
-    `spare_on` and `enlarged` have other storages and sizes, by the key in the backup.
+    Each mount point in the archive gets a new volume, or its files would fill the root disk. `spare_on` and
+    `enlarged` have other storages and sizes, by the key in the backup.
     """
-    wanted = [one for one in backup.volumes if one.slot in storages]
-    spare = [one for one in backup.volumes if one.is_held and one not in wanted]
-    skipped = [one for one in spare if ".tar" in backup.volume and _can_skip(one, wanted)]
-    places = _places(guest, wanted, spare, storages) | {one.key: storages[wanted[0].slot] for one in skipped}
+    wanted = [saved for saved in backup.volumes if saved.slot in storages]
+    spare = [saved for saved in backup.volumes if saved.is_held and saved not in wanted]
+    skipped = [saved for saved in spare if ".tar" in backup.volume and _can_skip(saved, wanted)]
+    places = _places(guest, wanted, spare, storages) | {
+        saved.key: storages[wanted[0].slot] for saved in skipped
+    }
     places, allocations = places | dict(spare_on), []
     words = ["pct", "restore", str(guest.vmid), backup.volume, *_INERT]
     words += ["--unprivileged", str(int(is_true(guest.config.settings.get("unprivileged"))))]
@@ -109,13 +116,13 @@ def for_container(
         rest = "".join(f",{name}={value}" for name, value in options.items() if value)
         words += [f"--{saved.key}", f"{place}:{ceil(new.size / sizes.MIB) / 1024}{rest}"]
     if skipped:
-        patterns = " ".join(f"'--exclude=.{one.path.rstrip('/')}/*'" for one in skipped)
+        patterns = " ".join(f"'--exclude=.{saved.path.rstrip('/')}/*'" for saved in skipped)
         words = ["env", f"TAR_OPTIONS=--anchored {patterns}", *words]
     return Recipe(
         words=words,
         storages=set(places.values()),
-        taken={one.slot: one.key for one in wanted},
-        spare=[one.key for one in spare],
+        taken={saved.slot: saved.key for saved in wanted},
+        spare=[saved.key for saved in spare],
         allocations=allocations,
     )
 
@@ -128,6 +135,7 @@ def _mount_point(
     *,
     restored: Collection[str],
 ) -> Allocation:
+    """Return the size and needed space of the new volume for one mount point of a container's backup."""
     is_temporary, is_thin = saved.slot not in restored, storage.type in sizes.THIN_TYPES
     today = next((disk for disk in guest.disks if disk.key == saved.slot and disk.storage), None)
     volume = today or Volume(saved.slot, "", saved.size, shared=False)
@@ -156,48 +164,57 @@ def _mount_point(
 
 
 def _can_skip(volume: SavedVolume, wanted: Sequence[SavedVolume]) -> bool:
-    """Proxmox VE itself reads files below /etc and /usr."""
-    needed = ["/etc/vzdump", "/usr/lib", *(one.path for one in wanted)]
+    """Whether a mount point's files can be excluded when the archive is unpacked.
+
+    Its path must be plain, and must not contain a wanted mount point or the files below /etc and /usr that
+    Proxmox VE itself reads.
+    """
+    needed = ["/etc/vzdump", "/usr/lib", *(saved.path for saved in wanted)]
     is_plain = re.fullmatch(r"(/[\w .@+-]+)+/?", volume.path) is not None
-    return is_plain and not any(PurePosixPath("/", one).is_relative_to(volume.path) for one in needed)
+    return is_plain and not any(PurePosixPath("/", path).is_relative_to(volume.path) for path in needed)
 
 
 def for_machine(
     guest: StoredGuest, backup: Backup, storages: Mapping[str, str], present: Collection[str]
 ) -> Recipe:
-    """The disks go to the storages that they had in the backup, or all to one. Raises `ClusterFailed`.
+    """Return the `qm create --archive` recipe for the keys in `storages`. Raises `ClusterFailed`.
 
-    `present` are the volumes on the node. A cloud-init drive among them has the name that the new one needs.
+    The disks go to the storages that they had in the backup, or all to one. `present` are the volumes on the
+    node. A cloud-init drive among them has the name that the new one needs.
     """
-    wanted = [one for one in backup.volumes if one.slot in storages]
-    spare = [one for one in backup.volumes if one.is_held and one not in wanted]
-    drives = [one for one in backup.volumes if one.is_cloud_init]
+    wanted = [disk for disk in backup.volumes if disk.slot in storages]
+    spare = [disk for disk in backup.volumes if disk.is_held and disk not in wanted]
+    drives = [disk for disk in backup.volumes if disk.is_cloud_init]
     places = _places(guest, wanted, spare, storages)
     blocked = {
-        one.partition(":")[0]: one for one in present if drives and f"vm-{guest.vmid}-cloudinit" in one
+        name.partition(":")[0]: name for name in present if drives and f"vm-{guest.vmid}-cloudinit" in name
     }
-    largest_first = sorted((*wanted, *spare), key=lambda one: -one.size)
-    usable = [places[one.key] for one in largest_first if places[one.key] not in blocked]
+    largest_first = sorted((*wanted, *spare), key=lambda disk: -disk.size)
+    usable = [places[disk.key] for disk in largest_first if places[disk.key] not in blocked]
     if not usable:
         raise ClusterFailed(
             f"its cloud-init drive is in the way. Each start writes that anew, so run "
             f"`pvesm free {blocked[places[wanted[0].key]]}` on {guest.node}, and repeat the restore"
         )
     words, moves = ["qm", "create", str(guest.vmid), "--archive", backup.volume, *_INERT], {}
-    is_as_saved = all(places[one.key] == one.storage for one in largest_first)
+    is_as_saved = all(places[disk.key] == disk.storage for disk in largest_first)
     first_places = places
-    if not is_as_saved or any(one.storage not in usable for one in drives):
+    if not is_as_saved or any(drive.storage not in usable for drive in drives):
         words += ["--storage", usable[0]]
         first_places = dict.fromkeys(places, usable[0])
-        moves = {one.key: places[one.key] for one in wanted if places[one.key] != usable[0]}
-    taken = {one.slot: one.key for one in wanted}
-    lost = [one.key for one in guest.config.volumes() if is_cloud_init(one) and one.name not in present]
-    taken |= {key: one.key for key, one in zip(lost, drives, strict=False)}
+        moves = {disk.key: places[disk.key] for disk in wanted if places[disk.key] != usable[0]}
+    taken = {disk.slot: disk.key for disk in wanted}
+    lost = [
+        volume.key
+        for volume in guest.config.volumes()
+        if is_cloud_init(volume) and volume.name not in present
+    ]
+    taken |= {key: drive.key for key, drive in zip(lost, drives, strict=False)}
     return Recipe(
         words=words,
         storages=set(places.values()),
         taken=taken,
-        spare=[one.key for one in (*spare, *drives) if one.key not in taken.values()],
+        spare=[disk.key for disk in (*spare, *drives) if disk.key not in taken.values()],
         moves=moves,
         allocations=[
             Allocation(
@@ -244,10 +261,15 @@ def _places(
     spare: Sequence[SavedVolume],
     storages: Mapping[str, str],
 ) -> dict[str, str]:
-    """A spare copy goes beside the volume that has survived, unless that is a device or an iSCSI LUN."""
-    known = {one.key: one.storage for one in guest.disks if _ALLOCATED.search(one.name)} | dict(storages)
-    default = storages[max(wanted, key=lambda one: one.size).slot]
+    """Return the storage to which each wanted and spare volume is restored, by its key in the backup.
+
+    A spare copy goes beside the volume that has survived, unless that is a device or an iSCSI LUN.
+    """
+    known = {disk.key: disk.storage for disk in guest.disks if _ALLOCATED.search(disk.name)} | dict(storages)
+    default = storages[max(wanted, key=lambda saved: saved.size).slot]
     return {
-        one.key: known.get(one.slot) or (one.storage if one.storage in known.values() else "") or default
-        for one in (*wanted, *spare)
+        saved.key: known.get(saved.slot)
+        or (saved.storage if saved.storage in known.values() else "")
+        or default
+        for saved in (*wanted, *spare)
     }

@@ -14,7 +14,7 @@ from provd.proxmox.read.guests import StorageDefinition
 MIB = 1 << 20
 SMALLEST_GUESS = 4 << 30
 THIN_TYPES = ("lvmthin", "rbd", "zfspool", "btrfs", "dir", "nfs")
-"""On these storages, the volume of a container only takes the space of its data."""
+"""The storage types on which the volume of a container only takes the space of its data."""
 _ONLY_IMAGES = ("lvm", "lvmthin", "rbd")
 
 
@@ -23,22 +23,29 @@ def is_subvolume(volume: Volume) -> bool:
 
 
 def stays_subvolume(volume: Volume, storage: StorageDefinition) -> bool:
+    """Whether a container's volume is a subvolume, and not an image, when it is restored to this storage."""
     is_as_before = is_subvolume(volume) and storage.storage == volume.storage
     return storage.type == "zfspool" or (is_as_before and storage.type not in _ONLY_IMAGES)
 
 
 def image_for(data: int) -> int:
-    """Return a size that also has room for the metadata and the reserved blocks of ext4."""
+    """Return the size of an ext4 image for `data` bytes, with room for its metadata and reserved blocks."""
     return -(-data * 5 // 4 // MIB) * MIB
 
 
 def most_data(backup: Backup) -> int | None:
-    """Return the space that all its files need. Only a backup server lists their uncompressed size."""
+    """Return the space that all files of a container's backup need, or None if that is unknown.
+
+    Only a backup server lists their uncompressed size.
+    """
     return image_for(backup.size) if ":backup/ct/" in backup.volume and backup.size >= MIB else None
 
 
 def expected_size(volume: Volume, backup: Backup | None, storage: StorageDefinition) -> int:
-    """Return the least bytes to begin with, which are never 0. If they are too few, the restore adds more."""
+    """Return the size in bytes with which the restore of a container's volume is first tried. It is never 0.
+
+    If that is too small, the restore is repeated with more.
+    """
     saved, data = (backup.volumes, backup.size) if backup else ((), 0)
     others = [other.size for other in saved if other.is_held and other.slot != volume.key]
     if backup is not None and volume.key not in backup.holds:

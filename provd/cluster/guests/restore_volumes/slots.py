@@ -16,29 +16,34 @@ def is_cloud_init(volume: Volume) -> bool:
 
 
 def backup_of(guest: StoredGuest, listed: ListedBackup, content: BackupContent) -> Backup:
+    """Describe a backup with each of its volumes matched to the key that this disk has in the guest today."""
     slots = _slots(guest, content.config)
     volumes = tuple(
         SavedVolume(
-            key=one.key,
-            slot=slots.get(one.key, ""),
-            storage=one.storage,
-            size=one.size,
-            path=_path(content.config, one),
-            is_held=one.key in content.holds,
-            is_cloud_init=is_cloud_init(one),
+            key=volume.key,
+            slot=slots.get(volume.key, ""),
+            storage=volume.storage,
+            size=volume.size,
+            path=_path(content.config, volume),
+            is_held=volume.key in content.holds,
+            is_cloud_init=is_cloud_init(volume),
         )
-        for one in content.config.volumes()
+        for volume in content.config.volumes()
     )
     holds = frozenset(slots[key] for key in content.holds & slots.keys())
     return Backup(listed.volume, listed.at, holds, volumes, listed.size)
 
 
 def _path(config: GuestConfig, volume: Volume) -> str:
+    """Return the path at which a container mounts this volume, or "" if it has no `mp` option."""
     return config.options(volume.key).get("mp", "")
 
 
 def _slots(guest: StoredGuest, saved: GuestConfig) -> Mapping[str, str]:
-    """Today's key for each key of the backup. A name alone is weak, because a restore numbers disks anew."""
+    """Map each disk key of the backup to the key that this disk has today, by path, name, key and size.
+
+    A name alone is weak evidence, because a restore numbers disks anew.
+    """
     today, is_machine = guest.config, guest.kind == "qemu"
     in_both = saved.settings.keys() & today.settings.keys()
     signs: list[Callable[[Volume, Volume], bool]] = [
