@@ -78,9 +78,9 @@ class GuestActions:
             return observed
         if order.action is GuestAction.START or await self.looks.is_running(observed):
             raise ClusterFailed(f"provd has not found all its disks. {observed.found.message}")
-        return await (self._restore_here if order.action is GuestAction.RESTORE else self._use_replica)(
-            observed
-        )
+        if order.action is GuestAction.RESTORE:
+            return await self._restore_here(observed)
+        return await self._use_replica(observed)
 
     async def start(self, observed: GuestObservation) -> str:
         """Start the guest, through HA if that manages it, take it off the task list, and return its node."""
@@ -182,9 +182,9 @@ class GuestActions:
             return await self._require_arrival(order.target, "its own disks")
         if order.action is GuestAction.START:
             raise ClusterFailed(f"provd has not found all its disks. {observed.found.message}")
-        return await (self._restore_on_target if order.action is GuestAction.RESTORE else self._use_replica)(
-            observed
-        )
+        if order.action is GuestAction.RESTORE:
+            return await self._restore_on_target(observed)
+        return await self._use_replica(observed)
 
     def _has_arrived(self, observed: GuestObservation) -> bool:
         """Whether the guest has already moved with all its disks to an acceptable online node, as ordered."""
@@ -265,10 +265,8 @@ class GuestActions:
         lacks = self._accepted(observed, parts.lacking)
         # The plan may have had to assume that a backup which it could not open lacks them.
         restored = [key for key in parts.restored if key in order.storages or key not in order.without]
-        dropped, storages = (
-            [key for key in order.without if key not in restored],
-            self._storages(observed, restored),
-        )
+        dropped = [key for key in order.without if key not in restored]
+        storages = self._storages(observed, restored)
         if not restored:
             raise ClusterFailed(f"{guest.backup.volume} has none of the disks that it needs")
         move = UnfinishedMove(evolve(observed.stored, node=context.node), order.target)

@@ -52,6 +52,10 @@ def take_over_command(
     locked.
     """
     is_stale = is_dead and guest.config.settings.get("lock") in STALE_LOCKS
+    if home:
+        lock, suffix = "create", f"rescued-from-{home}"
+    else:
+        lock, suffix = "remove" if is_stale else "keep", "before-replica"
     return shell(
         _TAKE_OVER,
         guest.directory,
@@ -59,8 +63,8 @@ def take_over_command(
         guest.node,
         guest.checksum,
         guest.node if is_dead else "",
-        "create" if home else "remove" if is_stale else "keep",
-        f"rescued-from-{home}" if home else "before-replica",
+        lock,
+        suffix,
         "\n".join(value for _, value in guest.config.portable_mounts),
         *dropped,
     )

@@ -50,9 +50,8 @@ async def restore(
         raise ClusterFailed(f"provd cannot restore {', '.join(storages) or 'anything'} from {backup.volume}")
     if is_home and guest.kind == "lxc":
         known = {saved.slot for saved in backup.volumes if saved.storage and not saved.is_held} & {*dropped}
-        storages = {disk.key: disk.storage for disk in guest.disks if disk.storage and disk.key in known} | {
-            **storages
-        }
+        emptied = {disk.key: disk.storage for disk in guest.disks if disk.storage and disk.key in known}
+        storages = emptied | {**storages}
     dropped = [key for key in dropped if key not in storages]
     wanted = _worth_listing(guest, backup, storages, is_home=is_home)
     listings, unlisted = await _list(run, wanted, needed=storages.values())
@@ -81,9 +80,8 @@ def _worth_listing(
 
     Most guests need none, so their restore begins sooner.
     """
-    if (is_home and guest.config.settings.get("lock") == "create") or any(
-        saved.is_cloud_init for saved in backup.volumes
-    ):
+    was_interrupted = is_home and guest.config.settings.get("lock") == "create"
+    if was_interrupted or any(saved.is_cloud_init for saved in backup.volumes):
         return {*storages.values(), *(volume.storage for volume in guest.config.volumes())}
     return {volume.storage for volume in guest.config.volumes() if volume not in guest.disks}
 

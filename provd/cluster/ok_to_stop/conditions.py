@@ -47,11 +47,9 @@ def check(stop_request: StopRequest, facts: StopFacts) -> list[Check]:
             _keep_on(check) if check.name in VOTES and (check.blocks or check.waits) else check
             for check in checks
         ]
-    return (
-        checks
-        if stop_request.purpose is Purpose.REBUILD
-        else [evolve(check, final=check.blocks) for check in checks]
-    )
+    if stop_request.purpose is Purpose.REBUILD:
+        return checks
+    return [evolve(check, final=check.blocks) for check in checks]
 
 
 def obstacles(checks: Sequence[Check], safeguards: Safeguards) -> list[Check]:

@@ -77,9 +77,9 @@ def stop_request_of(context: OperationContext) -> StopRequest:
         given_up=wanted.given_up,
         sit_out=wanted.sit_out,
     )
-    return (
-        evolve(stop_request, given_up=None) if stop_request.leaves and not wanted.no_guests else stop_request
-    )
+    if stop_request.leaves and not wanted.no_guests:
+        return evolve(stop_request, given_up=None)
+    return stop_request
 
 
 def _restores_cluster(context: OperationContext) -> bool:
@@ -197,11 +197,8 @@ class Gate:
 
         A backup locks its guests, so that neither HA nor provd can move them.
         """
-        stop_request, pauses, reported = (
-            evolve(stop_request_of(context), guests=Guests.STAY),
-            Pauses(POLL_SECONDS),
-            "",
-        )
+        stop_request = evolve(stop_request_of(context), guests=Guests.STAY)
+        pauses, reported = Pauses(POLL_SECONDS), ""
         while True:
             try:
                 facts = await self._survey(context)
@@ -318,10 +315,8 @@ class Gate:
             if all(stop_request.gives_up(guest.vmid) for guest in facts.guests):
                 return ()
             facts = await self._patient_reader.add_to(facts, stop_request)
-            plan, running = (
-                plan_guests(stop_request, facts, refusals, after_ha=True),
-                tasks.tasks(stop_request, facts),
-            )
+            plan = plan_guests(stop_request, facts, refusals, after_ha=True)
+            running = tasks.tasks(stop_request, facts)
             unread = [reason for reason in (facts.configs, facts.view) if isinstance(reason, str)]
             if plan.left and (check := guests(stop_request, facts)) is not None:
                 raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])

@@ -250,9 +250,8 @@ def ha(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         for service in survey.ha_services
         if facts.is_this_host(service.node) and not stop_request.gives_up(service.vmid)
     ]
-    if (
-        stop_request.shuts_down or stop_request.sit_out
-    ) and not stop_request.is_due:  # provd takes these from HA first.
+    shuts_guests_down = stop_request.shuts_down or stop_request.sit_out
+    if shuts_guests_down and not stop_request.is_due:  # provd takes these from HA first.
         plan = plan_guests(stop_request, facts)
         down = {guest.vmid for guest in (*plan.shut_down, *plan.sitting_out)}
         here = [service for service in here if service.vmid not in down]

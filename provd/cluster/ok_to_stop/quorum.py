@@ -306,10 +306,7 @@ def qdevice(stop_request: StopRequest, facts: StopFacts) -> Check | None:
         )
     if votes is None or not (lacking := without_vote(cluster.without_node(facts.name), votes.qdevice_voters)):
         return None
-    result = (
-        waiting
-        if {name.lower() for name in lacking} <= {name.lower() for name in facts.others_away}
-        else blocked
-    )
+    are_all_away = {name.lower() for name in lacking} <= {name.lower() for name in facts.others_away}
+    result = waiting if are_all_away else blocked
     message = f"The QDevice does not vote for {listed(lacking)}."
     return result("qdevice", message, share, "Check `systemctl status corosync-qdevice` there.")

@@ -204,9 +204,8 @@ class ReplicationGuard:
         own_node = volumes.guest.node if volumes.guest else ""
         if (paused := self._paused(volumes.vmid)) and paused.jobs:
             waiting.add(own_node.lower())
-        for node in sorted(
-            (node for node in view.online if node.lower() in waiting), key=lambda node: node != own_node
-        ):
+        nodes = (node for node in view.online if node.lower() in waiting)
+        for node in sorted(nodes, key=lambda node: node != own_node):
             try:
                 await volumes.protect(node)
                 protected.append(node.lower())

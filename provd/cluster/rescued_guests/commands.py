@@ -59,9 +59,8 @@ async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping
         raise ClusterFailed(f"{storage.path} is missing or not mounted")
     rows = (await _get(run, f"/nodes/{node}/storage/{storage.storage}/content")).table(_VolumeRow, "rows")
     if storage.type == "lvm" and not rows:
-        await read_free_space(
-            run, storage.storage
-        )  # A volume group whose disk is missing is listed as empty.
+        # A volume group whose disk is missing is listed as empty.
+        await read_free_space(run, storage.storage)
     created: dict[str, str] = {}
     if storage.type == "zfspool":
         created = dict(re.findall(r"(.+)\t(\d+)", await output_of(run, shell(_CREATED, storage.pool))))

@@ -103,9 +103,8 @@ class RestoreCandidate:
             advice.append(storage)
         if not sentences:
             return None
-        other = f", or give {self.node} another storage for containers that has it" * (
-            self.guest.kind == "lxc"
-        )
+        is_container = self.guest.kind == "lxc"
+        other = f", or give {self.node} another storage for containers that has it" if is_container else ""
         return MissingRoom(" ".join(sentences), f"Make that room on {listed(advice)}{other}.", is_known)
 
     def larger_sizes(self, recipe: Recipe, paths: Collection[str]) -> dict[str, int]:
