@@ -7,7 +7,10 @@ NOTABLE_SIZE = 1 << 20
 
 
 def as_sentence(item: Item, node: str) -> str:
-    """Turn an entry of the lists into prose. Its title is a noun, which a reason can follow."""
+    """Describe in prose a setting or file that the node does not get back from its configuration backup.
+
+    The item's title is a noun, which a reason can follow.
+    """
     names = shown(item.names)
     if item.title == LOST_NAME_SERVERS:
         return (
@@ -19,4 +22,5 @@ def as_sentence(item: Item, node: str) -> str:
     size = wording.size(item.size) if item.size and item.size >= NOTABLE_SIZE else ""
     details = "; ".join(filter(None, (names, size)))
     download = " The saved settings have a copy to download." if title != item.title else ""
-    return f"provd does not restore {subject}{f' ({details})' if details else ''}{because}{reason}.{download}"
+    in_parentheses = f" ({details})" if details else ""
+    return f"provd does not restore {subject}{in_parentheses}{because}{reason}.{download}"

@@ -35,8 +35,9 @@ class StepView(TypedDict):
 
 
 def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
+    """Group the operation's steps by phase, each with its times and whether it is done, current or ahead."""
     reached = next((row.phase for row in reversed(rows) if row.started), None)
-    found: list[StepView] = []
+    views: list[StepView] = []
     is_done, until = operation.outcome is Outcome.DONE, operation.finished_at
     for phase in reversed(KINDS[operation.kind].phases):
         own = [row for row in rows if row.phase == phase.key]
@@ -46,8 +47,9 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
             place = "here" if operation.active else "stopped"
         else:
             place = "done" if is_done or any(row.started for row in own) else "ahead"
-        since = own[0].started_at if own else until if is_done else None
-        found.append(
+        since_if_empty = until if is_done else None
+        since = own[0].started_at if own else since_if_empty
+        views.append(
             {
                 "step": phase.key,
                 "title": phase.title,
@@ -59,7 +61,7 @@ def phases(operation: Operation, rows: Sequence[StepRow]) -> list[StepView]:
             }
         )
         until = since or until
-    return found[::-1]
+    return views[::-1]
 
 
 def _step_view(row: StepRow) -> RecordedStepView:
@@ -74,4 +76,5 @@ def _step_view(row: StepRow) -> RecordedStepView:
 
 
 def _time(at: datetime | None) -> Time | None:
+    """Format a time as RFC 3339. None stays None."""
     return rfc3339(at) if at is not None else None
